@@ -118,6 +118,14 @@ export function hasPasswords(text: string): boolean {
     .some(([, name = '', first, second]) => isSecretSetting(name, first ?? second!));
 }
 
+/** The sections with the parameters of handlers, fence agents and components. A secret there can have any name. */
+const PRIVATE_SECTION = new RegExp(String.raw`^[ \t#]*(?:${SERVICE_SETTINGS}|fencing|amf)[ \t:]*(?:\{|\r?$)`, 'm');
+
+/** Whether the text of a configuration file is to be kept from other users and from the network. */
+export function mayHaveSecrets(text: string): boolean {
+  return PRIVATE_SECTION.test(text.replace(INVISIBLE, '')) || hasPasswords(text);
+}
+
 /** The text of a cluster.conf with its passwords masked. */
 export function xmlWithoutPasswords(text: string): string {
   return text.replace(XML_ATTRIBUTE, (whole, name: string, first: string | undefined, second: string) => {

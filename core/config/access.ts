@@ -10,8 +10,6 @@ import { nearest } from '../base/nearest.js';
 import { resolveIds } from './users.js';
 
 const KEYS = ACCESS_DIRECTIVES.map(({ path }) => path.slice('access.'.length));
-/** It still counts as a section, so that the status page stays closed to applications. */
-const NO_GRANT: AccessConfig = { uids: [], gids: [], services: [], read: [], write: [] };
 const ALL_NAMES = '*';
 /** Any other name may be that of a service that is loaded or deployed later. */
 const COMMON_SERVICES = ['coordination', 'clustermap', 'votequorum', 'quorum'];
@@ -40,7 +38,12 @@ export async function accessOf(
       if (value.length > 0) store.set({ path, type: 'str', value: value.join(' ') }, reader.section.origin);
     }
   }
-  return all.map((one, position) => (readers[position]!.isFaulty ? NO_GRANT : one));
+  return all.map((one, position) => (readers[position]!.isFaulty ? withoutRights(one) : one));
+}
+
+/** A faulty section still names its users, so that group 0 does not make them operators. */
+function withoutRights({ uids, gids }: AccessConfig): AccessConfig {
+  return { uids, gids, services: [], read: [], write: [] };
 }
 
 /** Anything doubtful is an error, because a guess would grant other rights than the operator meant. */

@@ -1,10 +1,10 @@
 import { chmod, readFile, stat } from 'node:fs/promises';
-import { hasPasswords } from '../base/passwords.js';
+import { mayHaveSecrets } from '../base/passwords.js';
 import { decodeConfig } from './text/decode.js';
 
-/** The permissions for a configuration file with this content: `mode`, or only its owner's part if the file has passwords. */
+/** The permissions for a configuration file with this content: `mode`, or only its owner's part if the file may have secrets. */
 export function modeFor(bytes: Uint8Array, mode: number): number {
-  return mode & (hasPasswords(decodeConfig(bytes)) ? 0o700 : 0o777);
+  return mode & (mayHaveSecrets(decodeConfig(bytes)) ? 0o700 : 0o777);
 }
 
 /** Applies that to an old file that is kept. */

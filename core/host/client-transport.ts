@@ -9,6 +9,8 @@ export interface Credentials {
   readonly gid: number;
   /** The supplementary groups. Only a client that the kernel has identified has them, and a reload reviews its rights. */
   readonly groups?: readonly number[];
+  /** @internal It came through the stream socket, where group 0 gives no rights. */
+  readonly usesStream?: true;
   /** Limits the client. Without it, the client is an operator. */
   readonly grant?: Grant;
   /** See `Client.satellite`. */

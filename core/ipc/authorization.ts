@@ -20,15 +20,22 @@ export interface AuthorizationRules {
 }
 
 /**
- * Whether a client is an operator, by its effective ids alone: root, group 0, the daemon's own user, and ids whose `uidgid` key is 1. A
- * `restricted` service, which can change the daemon's code, accepts only root and the daemon's user.
+ * Whether a client is an operator: root, the daemon's own user, and effective ids whose `uidgid` key is 1. A `restricted` service, which
+ * can change the daemon's code, accepts only root and the daemon's user.
  */
-export function mayConnect({ uid, gid }: Credentials, rules: AuthorizationRules, restricted = false): boolean {
+export function mayConnect(peer: Credentials, rules: AuthorizationRules, restricted = false): boolean {
+  const { uid, gid } = peer;
   if (uid === 0 || uid === rules.ownUid) return true;
   if (restricted) return false;
-  if (gid === 0) return true;
   const keys = [`uid.${uid}`, `config.uid.${uid}`, `gid.${gid}`, `config.gid.${gid}`];
-  return keys.some((key) => rules.u8(`uidgid.${key}`) === 1);
+  if (keys.some((key) => rules.u8(`uidgid.${key}`) === 1)) return true;
+  // Corosync admits group 0. But a container's user has that group by default, and a section is meant to confine its user.
+  return gid === 0 && peer.usesStream !== true && sectionsOf(peer, rules).length === 0;
+}
+
+function sectionsOf({ uid, gid, groups = [] }: Credentials, rules: AuthorizationRules): AccessSection[] {
+  const isMember = (id: number): boolean => id === gid || groups.includes(id);
+  return (rules.sections?.() ?? []).filter(({ uids, gids }) => uids.includes(uid) || gids.some(isMember));
 }
 
 /**
@@ -36,15 +43,14 @@ export function mayConnect({ uid, gid }: Credentials, rules: AuthorizationRules,
  * name its user or one of its groups. The hub refuses a service that they do not grant. Throws ERR_ACCESS if there is none.
  */
 export function authorize(peer: Credentials, rules: AuthorizationRules, restricted = false, service = ''): Credentials {
-  const { pid, uid, gid, groups = [] } = peer;
-  if (mayConnect(peer, rules, restricted)) return { pid, uid, gid, groups };
+  const { pid, uid, gid, groups = [], usesStream } = peer;
+  const identity = { pid, uid, gid, groups, ...(usesStream && { usesStream }) };
+  if (mayConnect(peer, rules, restricted)) return identity;
   if (restricted) throw new CsError('ERR_ACCESS', "only root and the daemon's user may use this service");
-  const isMember = (id: number): boolean => id === gid || groups.includes(id);
-  const sections = (rules.sections?.() ?? []).filter(({ uids, gids }) => uids.includes(uid) || gids.some(isMember));
-  const grant = [...sections.map(ruleOf), ...(rules.programGrant?.(service, uid) ?? [])];
+  const grant = [...sectionsOf(peer, rules).map(ruleOf), ...(rules.programGrant?.(service, uid) ?? [])];
   if (grant.length === 0)
     throw new CsError('ERR_ACCESS', 'no access section names its user or one of its groups, nor does uidgid');
-  return { pid, uid, gid, groups, grant };
+  return { ...identity, grant };
 }
 
 /** The credentials of a client that has shown a section's token. It counts as the section's first user, if there is one. */

@@ -1,4 +1,4 @@
-import { close, constants, open, openSync, write } from 'node:fs';
+import { close, constants, fchmod, fstat, open, openSync, write } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { attempt } from '../base/errors.js';
@@ -7,12 +7,16 @@ import type { Sink } from './sink.js';
 
 const closeFile = promisify(close);
 const openFile = promisify(open);
+const statFile = promisify(fstat);
+const chmodFile = promisify(fchmod);
 const writeFile = promisify(write);
 
 /** The delay before a write to a slow reader is retried. */
 const RETRY_MS = 20;
 /** O_NONBLOCK: opening a pipe must not wait for a reader. */
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NONBLOCK;
+/** A log has the output of components and handlers, so it is not for all users. */
+const MODE = 0o640;
 const NEW_LINE = 10;
 const NOT_OPEN = -1;
 
@@ -67,7 +71,8 @@ export class FileSink extends DescriptorSink {
     private readonly path: string,
     mayOpenLater = false,
   ) {
-    super(mayOpenLater ? (attempt(() => openSync(path, APPEND)) ?? NOT_OPEN) : openSync(path, APPEND));
+    super(mayOpenLater ? (attempt(() => openSync(path, APPEND, MODE)) ?? NOT_OPEN) : openSync(path, APPEND, MODE));
+    if (this.descriptor !== NOT_OPEN) void this.inTurn(() => closeToOthers(this.descriptor));
   }
 
   /** By name, because a rotation closes the descriptor. */
@@ -78,7 +83,7 @@ export class FileSink extends DescriptorSink {
   reopen(): Promise<void> {
     return this.inTurn(async () => {
       const old = this.descriptor;
-      this.descriptor = await openFile(this.path, APPEND);
+      this.descriptor = await openLog(this.path);
       if (old !== NOT_OPEN) await closeFile(old);
     });
   }
@@ -88,13 +93,29 @@ export class FileSink extends DescriptorSink {
   }
 
   protected override async writeAll(bytes: Buffer): Promise<void> {
-    if (this.descriptor === NOT_OPEN) this.descriptor = await openFile(this.path, APPEND);
+    if (this.descriptor === NOT_OPEN) this.descriptor = await openLog(this.path);
     await super.writeAll(bytes);
+  }
+}
+
+async function openLog(path: string): Promise<number> {
+  const descriptor = await openFile(path, APPEND, MODE);
+  await closeToOthers(descriptor);
+  return descriptor;
+}
+
+/** Corosync or logrotate may have created the file for all users. */
+async function closeToOthers(descriptor: number): Promise<void> {
+  try {
+    const stats = await statFile(descriptor);
+    if (stats.isFile() && (stats.mode & 0o007) !== 0) await chmodFile(descriptor, stats.mode & 0o770);
+  } catch {
+    // The file belongs to another user, who has chosen its mode.
   }
 }
 
 /** Resolves when an attempt to open the file has finished, successfully or not. */
 export async function tryFile(path: string): Promise<void> {
-  const descriptor = await openFile(path, APPEND).catch(() => undefined);
+  const descriptor = await openFile(path, APPEND, MODE).catch(() => undefined);
   if (descriptor !== undefined) await closeFile(descriptor);
 }

@@ -33,6 +33,7 @@ export { isReleasedFailure } from '../migrations/log-rules/recorded-texts.js';
 export { AgreedLimits, defaultCapacity } from '../replication/agreed-limits.js';
 export type { ServiceCapacity } from '../replication/agreed-limits.js';
 export { MARGIN, NOTICE_MS, holderLeaseMs } from '../host/authority/lease-times.js';
+export { checkNameRight } from '../replication/name-rights.js';
 export type { RejoinRules } from '../replication/quorum/rejoin.js';
 export { configuredVoting } from '../services/votequorum/voting.js';
 export { AbsenceRecord } from '../supervision/absence-record.js';

@@ -70,8 +70,9 @@ describe('access sections', () => {
     );
     expect(config.access!.map(({ uids, write }) => [uids, write])).to.deep.equal([
       [[1001], ['shop/', 'cart/']],
-      [[], []],
+      [[1001], []],
     ]);
+    expect(config.access![1]!.services).to.deep.equal([]);
     expect(config.grantFaults).to.have.length(2);
   });
 
@@ -125,6 +126,20 @@ describe('a grant', () => {
     expect(grantOf(6, 60)).to.deep.equal([staff]);
     expect(grantOf(5, 5, 60)).to.deep.equal([shop, staff]);
     expect(grantOf(7, 70)).to.equal(undefined);
+  });
+
+  it('confines its user although the primary group is 0', () => {
+    expect(grantOf(5, 0)).to.deep.equal([shop]);
+    expect(grantOf(6, 0, 60)).to.deep.equal([staff]);
+    expect(grantOf(6, 0), 'as in Corosync').to.equal(undefined);
+  });
+
+  it('is needed by group 0 on the stream socket, also at the review after a reload, unless uidgid names that group', () => {
+    const peer = { pid: 1, uid: 6, gid: 0, usesStream: true } as const;
+    expect(() => authorize(peer, rules)).to.throw('no access section');
+    const admitted = authorize(peer, { ...rules, u8: (key) => Number(key === 'uidgid.config.gid.0') });
+    expect(admitted.grant).to.equal(undefined);
+    expect(() => authorize(admitted, rules)).to.throw('no access section');
   });
 
   it('comes from no supplementary group of uidgid, and never opens a restricted service', () => {

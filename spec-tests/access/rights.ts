@@ -58,16 +58,18 @@ export const REQUEST_RIGHTS: Readonly<Record<string, Rows>> = {
   },
   clm: { service: 'track trackStop nodeGet' },
   ckpt: {
+    write: 'unlink retentionSet',
+    read: 'open',
     service:
-      'open close unlink retentionSet activeSet status sectionCreate sectionDelete expirationSet write overwrite writeActive ' +
+      'close activeSet status sectionCreate sectionDelete expirationSet write overwrite writeActive ' +
       'overwriteActive read readRest synchronize iterate iterateNext iterateEnd part whole track trackStop changes',
   },
-  evt: { service: 'open close unlink publish subscribe unsubscribe clear taken retain' },
-  lck: { service: 'open close lock unlock purge acknowledge' },
+  evt: { write: 'unlink clear', read: 'open', service: 'close publish subscribe unsubscribe taken retain' },
+  lck: { write: 'open', service: 'close lock unlock purge acknowledge' },
   msg: {
-    service:
-      'open close unlink send take giveBack sendReceive giveUp reply groupCreate groupInsert groupRemove groupDelete closedNow ' +
-      'wait unwait status track trackStop retentionSet deliver got',
+    write: 'open unlink send sendReceive groupCreate groupInsert groupRemove groupDelete',
+    read: 'status track',
+    service: 'close take giveBack giveUp reply closedNow wait unwait trackStop retentionSet deliver got',
   },
   tmr: {},
   amf: {

@@ -148,7 +148,7 @@ describe('daemon: HTTP', () => {
   it('serves others beside clients that send or read nothing', async () => {
     await begin();
     const silent = await Promise.all(
-      Array.from({ length: 150 }, async () => {
+      Array.from({ length: 1050 }, async () => {
         const socket = connect(port, '127.0.0.1').on('error', () => undefined);
         await once(socket, 'connect');
         socket.write('GET /metrics HTTP/1.1\r\n');

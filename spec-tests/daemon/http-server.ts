@@ -27,6 +27,7 @@ export class FakeDaemon implements Daemon {
     const durations = { classes: [], count: 0, seconds: 0 };
     const answers: Record<QueryName, unknown> = {
       alive: null,
+      isOperator: false,
       ready: this.notReady,
       node: { overview: overview(), durations, linkFailures: [], pluginMetrics: [], costMs: 0 },
       cluster: this.picture,

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { format } from 'node:util';
 import { expect } from 'chai';
 import { hasPasswords } from '../../core/base/passwords.js';
+import { modeFor } from '../../core/config/file-mode.js';
 import { plainJson } from '../../core/base/plain-json.js';
 import { effectiveSettings } from '../../core/config/effective.js';
 import { loadConfig } from '../../core/config/load.js';
@@ -69,6 +70,13 @@ describe('the section service_settings', () => {
       expect(await messagesOf(text), text)
         .to.include(message)
         .and.not.include(SECRET);
+  });
+
+  it("keeps a file with programs' parameters from other users, whatever their names", () => {
+    const modeOf = (text: string): number => modeFor(Buffer.from(text), 0o644);
+    const texts = [section('dbpw: tulip'), 'fencing {\ndevice {\npin: 1234\n}\n}\n', ' amf{\n}\n'];
+    expect(texts.map(modeOf)).to.deep.equal([0o600, 0o600, 0o600]);
+    expect(modeOf('# amf and fencing come later\nservice {\nname: chorale/amf\n}\n')).to.equal(0o644);
   });
 
   it('refuses a secret that a push would send to the recordings', async () => {

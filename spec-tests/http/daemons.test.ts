@@ -9,8 +9,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { freePort } from '../../core/platform/free-port.js';
-import { CHORALE, CHORALED, TestCluster, run, type TestDaemon } from '../cli/processes.js';
+import { CHORALE, CHORALED, run, type TestDaemon } from '../cli/processes.js';
 import { SATELLITE, configureSatellite, startSatellite } from '../coordination/satellite-daemon.js';
 import { sectionOf } from '../docs/pages.js';
 import { range } from '../support/effort.js';
@@ -158,15 +157,12 @@ describe('JSON over HTTP on real daemons', function () {
       expect(second.body.revision).to.be.above(first.body.revision);
       const { entries } = (await send('GET /v1/map?prefix=billing/&after=a', undefined, billing)).body;
       expect(entries).to.deep.equal([{ key: 'billing/own', value: 1, revision: second.body.revision }]);
-      for (const route of ['lists', 'cluster'])
-        expect((await send(`GET /${route}.json`, undefined, billing)).status).to.equal(403);
     });
   }
 
-  it('shows the names of queues in no metric without a monitoring token', async () => {
-    expect((await api.cluster.command(1, 'queue', 'add', 'shop/mail', '1')).stderr).to.equal('');
+  it('counts calls and requests in the metrics', async () => {
     const metrics = await (await fetch(`${api.url(1)}/metrics`)).text();
-    expect(metrics).to.contain('chorale_tickets_operation_calls_total').and.not.contain('shop/mail');
+    expect(metrics).to.contain('chorale_tickets_operation_calls_total');
     expect(metrics).to.contain('chorale_http_requests_total{code="200"}');
   });
 
@@ -317,25 +313,5 @@ describe('JSON over HTTPS beside the monitoring tokens', function () {
 
     writeFileSync(api.tokenFile(1, 'shop'), admin);
     expect((await api.cluster.command(1, 'reload')).stderr).to.contain(`has a token of ${path('admin_token')}`);
-  });
-});
-
-describe('the status page beside an access section without a token', function () {
-  this.timeout(120_000);
-  let cluster: TestCluster;
-  after(() => cluster.close());
-
-  it('stops listing names when a reload adds the section', async () => {
-    const port = await freePort(['127.0.0.1']);
-    cluster = await TestCluster.make();
-    appendFileSync(cluster.configFile(1), `system {\nhttp: 127.0.0.1:${port}\n}\n`);
-    await cluster.formed();
-    const statusOf = async (path: string) =>
-      (await fetch(`http://127.0.0.1:${port}${path}`).catch(() => undefined))?.status;
-    await eventually('the lists', async () => (await statusOf('/lists.json')) === 200);
-    appendFileSync(cluster.configFile(1), 'access {\nuid: 4711\nservices: coordination\nwrite: shop/\n}\n');
-    expect((await cluster.command(1, 'reload')).code).to.equal(0);
-    await eventually('the refusal', async () => (await statusOf('/lists.json')) === 403);
-    expect(await statusOf('/v1/map/shop/a')).to.equal(404);
   });
 });

@@ -155,7 +155,7 @@ describe('the HTTP routes before the gateway', () => {
     const calls: CallMessage[] = [];
     gateway.on('message', (call: CallMessage) => calls.push(call));
     const digests = tokens.map((token) => ({ file: token, digests: [digestOf(token)] }));
-    gateway.postMessage({ tokens: digests, hasSections: tokens.length > 0 });
+    gateway.postMessage({ tokens: digests });
     front.mounts.set('/v1/', await openApi(port2, { host: '127.0.0.1', port, ...config }));
     await front.listen();
     const answer = ({ id }: CallMessage): void => gateway.postMessage({ id, reply: new Uint8Array(0) });

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readFile, rename, rm, stat } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readFile, rename, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -23,6 +23,21 @@ describe('a log file', () => {
       await sink.close();
     }
     expect(await readFile(path, 'utf8')).to.equal('one\ntwo\n');
+  });
+
+  it('is closed to other users, also if it exists already or has been rotated', async () => {
+    const path = join(directory, 'log');
+    const rightsOfOthers = async () => (await stat(path)).mode & 0o007;
+    await tryFile(path);
+    expect(await rightsOfOthers()).to.equal(0);
+    await chmod(path, 0o664);
+    const sink = new FileSink(path);
+    await sink.write(['one']);
+    expect((await stat(path)).mode & 0o777).to.equal(0o660);
+    await chmod(path, 0o644);
+    await sink.reopen();
+    await sink.close();
+    expect(await rightsOfOthers()).to.equal(0);
   });
 
   it('is not waited for where it is a pipe that nobody reads', async () => {

@@ -1,5 +1,7 @@
 import { resolve } from 'node:path';
+import { NO_USER } from '../../base/grant.js';
 import { describeObstacles } from '../../host/departure.js';
+import { mayConnect } from '../../ipc/authorization.js';
 import type { LibqbServer } from '../../ipc/server.js';
 import { logPage } from '../../log/log-page.js';
 import { NOT_MANAGED } from '../../protocol/management.js';
@@ -122,7 +124,10 @@ export const httpPart = definePart('http', (daemon): Part => {
       const overview = daemon.get(controlPart).overview();
       rates = new RateHistory(node, new LocalMachine(), nodeClock);
       const metrics = daemon.parts.flatMap((part) => part.metrics ?? []);
-      const answers = httpAnswers({ node, overview, rates, metrics, log, quorumConfig: () => daemon.config.quorum });
+      const quorumConfig = () => daemon.config.quorum;
+      // The kernel does not tell the group of a TCP socket.
+      const isOperator = (uid: number): boolean => mayConnect({ pid: 0, uid, gid: NO_USER }, accessRules(daemon));
+      const answers = httpAnswers({ node, overview, rates, metrics, log, quorumConfig, isOperator });
       const mounts = daemon.parts.flatMap((part) => part.httpMount ?? []);
       service = new HttpService(config.system.http, answers, optionalNative(), log, mounts);
       listening = service.start();

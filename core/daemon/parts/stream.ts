@@ -43,7 +43,7 @@ function accessOf(daemon: Composition, native: NativeAddon): StreamAccess {
   return {
     identify: (descriptor) => native.socketPeer(descriptor),
     admit: (service, peer, descriptor) => {
-      const credentials = authorize(peer, rules, false, service);
+      const credentials = authorize({ ...peer, usesStream: true }, rules, false, service);
       checkResources(descriptor, limit);
       if (hasSessions(service) || !hub.serviceNames.includes(service)) return credentials;
       throw new CsError('ERR_NOT_SUPPORTED', `the stream socket serves only connect(), and not service "${service}"`);

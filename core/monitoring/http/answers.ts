@@ -27,11 +27,14 @@ export interface AnswerSources {
   readonly metrics: readonly OverviewMetric[];
   readonly log: Logger;
   quorumConfig(): QuorumConfig;
+  isOperator(uid: number): boolean;
 }
 
 /** Answers the HTTP thread's queries from local state. None of them uses the ring. */
-export function httpAnswers({ node, overview, rates, metrics, log, quorumConfig }: AnswerSources): HttpAnswers {
+export function httpAnswers(sources: AnswerSources): HttpAnswers {
+  const { node, overview, rates, metrics, log, quorumConfig, isOperator } = sources;
   return {
+    isOperator,
     alive: () => null,
     ready: () => notReady(node, quorumConfig()),
     node: () => timed(() => nodeSnapshot(node, overview, metrics)),

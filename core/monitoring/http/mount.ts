@@ -17,8 +17,6 @@ export type OpenMount = (port: MessagePort, config: HttpConfig) => Promise<Mount
 
 /** The same routes in the HTTP thread. They authorize and limit their requests themselves. */
 export interface MountedRoutes {
-  /** Applications have grants, and must not see each other's names. */
-  readonly hasApplications: boolean;
   /**
    * Never rejects, and limits its own time.
    * @param sent resolves when the reply has left the server's memory

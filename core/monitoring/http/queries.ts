@@ -18,6 +18,8 @@ export interface Queries {
   readonly cluster: { readonly query: null; readonly answer: ClusterSnapshot };
   /** The query is the search text. */
   readonly lists: { readonly query: string; readonly answer: Lists };
+  /** The query is a user id. */
+  readonly isOperator: { readonly query: number; readonly answer: boolean };
   readonly plugins: { readonly query: null; readonly answer: readonly PluginRoutes[] };
   readonly operate: { readonly query: Operation; readonly answer: null };
 }

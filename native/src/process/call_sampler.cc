@@ -46,7 +46,7 @@ struct Destination {
   void Write(const std::string& text) const {
     const std::string line = Prefix() + text + (kind == "datagram" ? "" : "\n");
     if (kind == "descriptor") return WriteTo(fd, line);
-    if (kind == "file") return WriteTo(OwnedFd(open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK | O_CLOEXEC, 0666)), line);
+    if (kind == "file") return WriteTo(OwnedFd(open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK | O_CLOEXEC, 0640)), line);
     sockaddr_un address = {AF_UNIX, {}};
     path.copy(address.sun_path, sizeof address.sun_path - 1);
     const OwnedFd sender(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));

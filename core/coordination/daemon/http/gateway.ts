@@ -28,7 +28,7 @@ interface Caller {
 export class Gateway {
   /** By token file. */
   private readonly callers = new Map<string, Caller>();
-  private grants: Grants = { tokens: [], hasSections: false };
+  private grants: Grants = { tokens: [] };
   private port: MessagePort | undefined;
 
   constructor(private readonly host: GatewayHost) {}
@@ -54,12 +54,11 @@ export class Gateway {
       const file = section.tokenFile;
       if (file !== undefined && !callers.has(file)) callers.set(file, { section, links: new Map() });
     }
-    this.grants = { tokens, hasSections: sections.some(({ coversDeployments }) => !coversDeployments) };
+    this.grants = { tokens };
     this.port?.postMessage(this.grants satisfies GatewayMessage);
   }
 
   close(): void {
-    // The HTTP thread must go on hiding the applications' names.
     this.port?.close();
     this.configure([], []);
   }

@@ -22,8 +22,6 @@ export type CallOutcome = { readonly reply: Uint8Array } | { readonly code: stri
 /** The `access` sections, as the HTTP thread needs them. */
 export interface Grants {
   readonly tokens: readonly GrantTokens[];
-  /** Sections without a token count too. That of a development node does not, because its only user has all rights. */
-  readonly hasSections: boolean;
 }
 
 export type GatewayMessage = Grants | (CallOutcome & { readonly id: number });

@@ -1,10 +1,13 @@
 import { timingSafeEqual } from 'node:crypto';
 import { statSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import { ipBytes } from '../../../base/ip-bytes.js';
 import type { HttpConfig } from '../../../config/model.js';
 import { digestOf, readToken } from '../secrets.js';
+import type { Daemon } from './daemon-port.js';
 import { textReply, type Reply } from './replies.js';
+import { peerUidOf } from './socket-owner.js';
 
 const CHALLENGE = { 'www-authenticate': 'Bearer' };
 
@@ -12,8 +15,12 @@ const CHALLENGE = { 'www-authenticate': 'Bearer' };
 export class Access {
   /** By file. */
   private readonly tokens = new Map<string, { readonly changedMs: number; readonly digest: Buffer }>();
+  private readonly peers = new WeakMap<Socket, number>();
 
-  constructor(private readonly config: HttpConfig) {}
+  constructor(
+    private readonly config: HttpConfig,
+    private readonly daemon: Daemon,
+  ) {}
 
   /** Undefined if the request may read. The TLS handshake has already rejected a client without a required certificate. */
   checkRead(request: IncomingMessage): Reply | undefined {
@@ -27,10 +34,17 @@ export class Access {
     return textReply(403, 'request this page by IP address or as localhost');
   }
 
-  /** Undefined if the request may read the names of keys, locks and queues while applications have tokens. */
-  checkNames(): Reply | undefined {
+  /** Undefined if a request that has passed `checkRead` may also read what applications have named, such as keys and queues. */
+  async checkNames({ socket }: IncomingMessage): Promise<Reply | undefined> {
     if (this.config.tokenFile !== undefined || this.config.tls?.caFile !== undefined) return undefined;
-    return textReply(403, "this would show the applications each other's names and data: set system.http_token_file");
+    const uid = this.peers.get(socket) ?? (await peerUidOf(socket));
+    if (uid !== undefined) {
+      this.peers.set(socket, uid);
+      if (uid === 0 || uid === process.getuid?.()) return undefined;
+      if (await this.daemon.ask('isOperator', uid).catch(() => false)) return undefined;
+    }
+    const remedy = 'ask as root or a user of a uidgid section, or set system.http_token_file';
+    return textReply(403, `only operators may see the applications' names and data: ${remedy}`);
   }
 
   checkWrite(request: IncomingMessage): Reply | undefined {

@@ -9,11 +9,11 @@ export class Connections {
   /** By the socket of the requests: what to call when it closes. One listener serves any number of pipelined requests. */
   private readonly closeListeners = new WeakMap<Socket, Set<() => void>>();
 
-  constructor(private readonly limit: () => number) {}
+  constructor(private readonly limit: number) {}
 
   add(socket: Socket): void {
     const { open } = this;
-    if (open.size >= this.limit()) {
+    if (open.size >= this.limit) {
       const displaced = this.oldestIdle() ?? open.keys().next().value!;
       displaced.destroy();
       open.delete(displaced);

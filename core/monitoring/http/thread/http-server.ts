@@ -24,8 +24,7 @@ const LIMITS: ServerOptions = {
   keepAliveTimeout: KEEP_ALIVE_MS,
   connectionsCheckingInterval: 1000,
 };
-const MAX_CONNECTIONS = 100;
-const MAX_CONNECTIONS_WITH_APPLICATIONS = 1000;
+const MAX_CONNECTIONS = 1000;
 const MAX_BODY_BYTES = 4096;
 const TIMES = {
   /** Time for a client to read its response. */
@@ -52,9 +51,7 @@ const HEADERS = {
 export class HttpServer {
   /** The routes of features, by the prefix of their paths. */
   readonly mounts = new Map<string, MountedRoutes>();
-  readonly connections = new Connections(() =>
-    this.hasApplications ? MAX_CONNECTIONS_WITH_APPLICATIONS : MAX_CONNECTIONS,
-  );
+  readonly connections = new Connections(MAX_CONNECTIONS);
   private readonly access: Access;
   private readonly rateLimiter = new RateLimiter();
   private readonly answers = new Map<number, number>();
@@ -69,8 +66,8 @@ export class HttpServer {
     times: HttpTimes = {},
   ) {
     this.times = { ...TIMES, ...times };
-    this.access = new Access(config);
-    this.routeOf = routesTo(daemon, () => this.secrecy !== undefined, this.answers);
+    this.access = new Access(config, daemon);
+    this.routeOf = routesTo(daemon, this.answers);
   }
 
   /** Resolves when the server listens. Retries while the address is in use or a file is invalid. */
@@ -94,15 +91,6 @@ export class HttpServer {
   close(): void {
     this.server?.close();
     this.connections.closeAll();
-  }
-
-  private get hasApplications(): boolean {
-    return [...this.mounts.values()].some((mount) => mount.hasApplications);
-  }
-
-  /** The refusal of names, if any local user could read them. */
-  private get secrecy(): Reply | undefined {
-    return this.hasApplications ? this.access.checkNames() : undefined;
   }
 
   private async attempt(): Promise<void> {
@@ -177,8 +165,8 @@ export class HttpServer {
     const from = request.socket.remoteAddress ?? '';
     const refusal = route.isOpen ? undefined : this.refusalOf(request, from);
     if (refusal !== undefined) return refusal;
-    const secrecy = route.isOpen || route.hidesNames ? undefined : this.secrecy;
-    if (secrecy !== undefined) return secrecy;
+    const secrecy = route.isOpen ? undefined : await this.access.checkNames(request);
+    if (secrecy !== undefined) return route.withoutNames?.() ?? secrecy;
     const body = method === 'POST' ? await bodyOf(request) : '';
     return body === undefined
       ? textReply(413, `the request body exceeds ${MAX_BODY_BYTES} bytes`)

@@ -29,8 +29,8 @@ export interface Route {
   readonly method: 'GET' | 'POST';
   /** Exempt from authorization and rate limits, because it reveals next to nothing about the cluster. */
   readonly isOpen: boolean;
-  /** Applications may read it without a token, because it can leave out their names and data. */
-  readonly hidesNames?: true;
+  /** The reply for a reader who may not see the applications' names and data. Without it, such a reader is refused. */
+  withoutNames?(): Promise<Reply>;
   /** Rejects if the daemon does not answer. */
   reply(body: string, from: string, query: URLSearchParams): Promise<Reply>;
 }
@@ -51,25 +51,21 @@ const PLUGIN_PATH = /^\/[a-z][\w-]*(\.js)?$/;
 
 export type RouteOf = (path: string) => Promise<Route | undefined>;
 
-/**
- * Finds the route of a path. The daemon's own paths take precedence over those of plugins.
- *
- * @param hidesNames whether readers must not learn the names that applications have chosen
- */
-export function routesTo(daemon: Daemon, hidesNames: () => boolean, answers: AnswerCounts): RouteOf {
-  const metrics = sharedAnswer(METRICS_MS, async () => {
-    const snapshot = await daemon.ask('node', null);
-    const isShown = (sample: Sample): boolean =>
-      typeof sample === 'number' || !(PRIVATE_LABELS.some((label) => label in sample[0]) && hidesNames());
-    const own = [...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS, ...REQUEST_METRICS];
-    const sampled = own.map((one) => ({ ...one, samples: one.samples({ ...snapshot, answers }) }));
-    const all = [...sampled, ...snapshot.pluginMetrics];
-    const text = exposition(
-      all.map((one) => ({ ...one, samples: () => one.samples.filter(isShown) })),
-      null,
-    );
-    return { answer: reply(200, EXPOSITION_TYPE, text), costMs: snapshot.costMs };
-  });
+/** Finds the route of a path. The daemon's own paths take precedence over those of plugins. */
+export function routesTo(daemon: Daemon, answers: AnswerCounts): RouteOf {
+  const metricsWith = (isShown: (sample: Sample) => boolean) =>
+    sharedAnswer(METRICS_MS, async () => {
+      const snapshot = await daemon.ask('node', null);
+      const own = [...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS, ...REQUEST_METRICS];
+      const sampled = own.map((one) => ({ ...one, samples: one.samples({ ...snapshot, answers }) }));
+      const all = [...sampled, ...snapshot.pluginMetrics];
+      const text = exposition(
+        all.map((one) => ({ ...one, samples: () => one.samples.filter(isShown) })),
+        null,
+      );
+      return { answer: reply(200, EXPOSITION_TYPE, text), costMs: snapshot.costMs };
+    });
+  const metrics = metricsWith(() => true);
   const cluster = sharedAnswer(CLUSTER_MS, async () => {
     const snapshot = await daemon.ask('cluster', null);
     return { answer: reply(200, 'application/json', plainJson(snapshot)), costMs: snapshot.costMs };
@@ -90,7 +86,7 @@ export function routesTo(daemon: Daemon, hidesNames: () => boolean, answers: Ans
   });
   const plugins = sharedAnswer(METRICS_MS, async () => ({ answer: await pluginRoutes(daemon) }));
   const own = new Map<string, Route>([
-    ['/metrics', { ...get(false, metrics), hidesNames: true }],
+    ['/metrics', { ...get(false, metrics), withoutNames: metricsWith(isPublic) }],
     ['/cluster.json', get(false, cluster)],
     ['/lists.json', get(false, (_body, _from, query) => lists(query.get('search') ?? ''))],
     ['/healthz', get(true, alive)],
@@ -101,6 +97,10 @@ export function routesTo(daemon: Daemon, hidesNames: () => boolean, answers: Ans
     }),
   ]);
   return async (path) => own.get(path) ?? (PLUGIN_PATH.test(path) ? (await plugins()).get(path) : undefined);
+}
+
+function isPublic(sample: Sample): boolean {
+  return typeof sample === 'number' || !PRIVATE_LABELS.some((label) => label in sample[0]);
 }
 
 async function pluginRoutes(daemon: Daemon): Promise<ReadonlyMap<string, Route>> {

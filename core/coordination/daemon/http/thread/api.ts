@@ -39,10 +39,6 @@ class Api implements MountedRoutes {
     private readonly config: HttpConfig,
   ) {}
 
-  get hasApplications(): boolean {
-    return this.gateway.grants.hasSections;
-  }
-
   async reply(request: IncomingMessage, sent: Promise<void>): Promise<Reply> {
     try {
       const holder = this.authenticate(request);

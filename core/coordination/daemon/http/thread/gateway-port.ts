@@ -14,7 +14,7 @@ const STALLED_MS = CALL_TIMEOUT_MS + 5000;
 
 /** The HTTP thread's end of the port to the gateway. */
 export class GatewayPort {
-  grants: Grants = { tokens: [], hasSections: false };
+  grants: Grants = { tokens: [] };
   private readonly waiting = new Map<number, (outcome: CallOutcome) => void>();
   private lastId = 0;
 
