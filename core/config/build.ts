@@ -78,7 +78,7 @@ export async function buildConfig(
   const links = list && transport === 'knet' ? linksOf(store, list, report) : undefined;
   const link = list && (links?.[0] ?? (await interfaceOf(reading, list)));
   const encryption = encryptionOf(store, transport, report);
-  if (satellite === undefined) checkManaged(store, encryption.keySource !== undefined, whole, report);
+  if (satellite === undefined) checkManaged(store, whole, report);
   warnOfLinkKeys(store, transport, report);
   const services = withProvider(
     store,

@@ -73,7 +73,7 @@ export function isPlainName(name: string): boolean {
 }
 
 /** Checks the prerequisites of `system.manage_config`. */
-export function checkManaged(store: ConfigStore, isEncrypted: boolean, file: Origin, report: Report): void {
+export function checkManaged(store: ConfigStore, file: Origin, report: Report): void {
   if (store.string('system.manage_config') !== 'yes') return;
   const at = { origin: store.find('system.manage_config')?.origin ?? file, key: 'system.manage_config' };
   if (store.string('quorum.provider') !== 'corosync_votequorum') {
@@ -84,8 +84,5 @@ export function checkManaged(store: ConfigStore, isEncrypted: boolean, file: Ori
   }
   if ((store.bigint('totem.config_version') ?? 0n) > 2 * MAX_MANAGED_VERSION - 1) {
     report.problem('totem', at, `needs a totem.config_version of at most ${MAX_MANAGED_VERSION}; lower it`);
-  }
-  if (!isEncrypted) {
-    report.warn(at, 'without encryption, anyone on the network can replace the configuration; set "secauth: on"');
   }
 }

@@ -11,7 +11,7 @@ import { peerStatesPart } from '../daemon/parts/peer-states.js';
 import { streamPart } from '../daemon/parts/stream.js';
 import { optionalNative } from '../platform/native.js';
 import type { EmbeddedSettings } from '../protocol/embedded.js';
-import { encryptionNoticePart, ringNode, ringServices, ringServicesPart } from './ring-node.js';
+import { ringNode, ringServices, ringServicesPart } from './ring-node.js';
 import type { Role } from '../daemon/parts/role.js';
 
 /** The zero-copy files of C clients belong to the host's daemon, which also removes the stale ones. */
@@ -31,7 +31,6 @@ export function embeddedNode(
   const isAlone = nodes.length === 1;
   const omitted: PartDefinition[] = [
     ...((system.instance ?? socketPath) === undefined ? [streamPart, ipcPart] : []),
-    ...(isAlone ? [encryptionNoticePart] : []),
     ...(hasAddress ? [] : [failureDetectorPart, peerStatesPart]),
     ...(optionalNative() === undefined ? [callSamplerPart, ipcPart] : []),
   ];

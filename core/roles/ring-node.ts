@@ -22,6 +22,7 @@ import { accessPart } from '../daemon/parts/access.js';
 import { callSamplerPart } from '../daemon/parts/call-sampler.js';
 import { controlPart, httpPart, ipcPart } from '../daemon/parts/clients.js';
 import { clusterLabelPart } from '../daemon/parts/cluster-label.js';
+import { exposurePart } from '../daemon/parts/exposure.js';
 import { hostNamesPart } from '../daemon/parts/host-names.js';
 import { capabilitiesPart, helperPart, loggingPart, machinePart, portsPart } from '../daemon/parts/machine.js';
 import { maintenancePart } from '../daemon/parts/maintenance.js';
@@ -50,10 +51,6 @@ export const PLOAD_DONE = 99;
 /** A replayed node announces the version that was recorded. */
 export const recordedVersionKey = defineKey<string>('recorded version');
 
-const UNENCRYPTED_NOTICE =
-  'The ring is not encrypted: anyone on its network can read and forge messages. Set "secauth: on" with "transport: knet", and install a key ' +
-  'on every node ("chorale keygen")';
-
 export const ringServicesPart = definePart(
   'ring services',
   (daemon) => {
@@ -65,14 +62,21 @@ export const ringServicesPart = definePart(
   (daemon) => ringServices(daemon),
 );
 
-export const encryptionNoticePart = definePart('encryption notice', ({ config, log }): Part => ({
-  start: () => void (config.totem.keySource ?? log.log('notice', UNENCRYPTED_NOTICE)),
-}));
-
 /** A member of the Totem ring. */
 export const ringNode: Role = {
   parts: [
-    ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, failureDetectorPart, reloadPart, peersPart],
+    // The check of `exposurePart` precedes the handover of the services that a reload removes.
+    ...[
+      loggingPart,
+      exposurePart,
+      pluginsPart,
+      networkPart,
+      machinePart,
+      recorderPart,
+      failureDetectorPart,
+      reloadPart,
+      peersPart,
+    ],
     ...[
       sbdPart,
       diskSpacePart,
@@ -96,7 +100,7 @@ export const ringNode: Role = {
       storedServicesPart,
       storedStatesPart,
     ],
-    ...[callSamplerPart, accessPart, controlPart, streamPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart],
+    ...[callSamplerPart, accessPart, controlPart, streamPart, ipcPart, nodePart, hostNamesPart],
     ...[httpApiPart, httpPart],
   ],
   openTransport: openNodeTransport,

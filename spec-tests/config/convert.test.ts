@@ -71,6 +71,14 @@ describe('converting configurations', () => {
     );
 
   const seed = RUN_SEED;
+  it('keeps a written "secauth: off" in both directions, and invents none', async () => {
+    const text = (line: string) =>
+      `totem {\nversion: 2\ncluster_name: a\n${line}\n}\nnodelist {\nnode {\nnodeid: 1\nname: n1\nring0_addr: 10.0.0.1\n}\n}\n`;
+    expect(await toCluster(text('secauth: off'))).to.include('secauth="off"');
+    expect(await toCorosync(clusterConf('<totem secauth="off"/>'))).to.include('secauth: off');
+    expect((await toCluster(text(''))) + (await toCorosync(clusterConf('')))).to.not.include('secauth');
+  });
+
   it(`gives files that mean the same, there and back (seed ${seed})`, async () => {
     await fc.assert(
       fc.asyncProperty(cluster, async (text) => {

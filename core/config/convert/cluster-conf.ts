@@ -4,7 +4,8 @@ import { assignmentsIn, joinPath, sectionsIn, type Section } from '../directive-
 import { defaultOf } from '../directives/fields.js';
 import { findDirective } from '../directives/index.js';
 import type { Report } from '../errors.js';
-import type { ClusterConfig, TotemConfig } from '../model.js';
+import { trustsNetwork } from '../exposure.js';
+import type { ClusterConfig } from '../model.js';
 import { warnOfOmittedSections, VOTE_KEYS } from './omitted-sections.js';
 
 /** Directives whose defaults differ between corosync.conf and cman. */
@@ -101,7 +102,7 @@ class Converter {
     const { totem, nodes } = this.config;
     // Nodes without an id count twice for the token timeout, but after conversion every node has an id.
     const token = totem.countedNodes === nodes.length ? {} : { token: `${totem.tokenMs}`, token_coefficient: '0' };
-    for (const [key, value] of Object.entries({ ...token, ...encryptionAttributes(totem) }))
+    for (const [key, value] of Object.entries({ ...token, ...encryptionAttributes(this.config) }))
       attributes.set(key, { value, origin });
     const interfaces = this.sections('totem').flatMap(({ items }) => sectionsIn(items, 'interface'));
     return this.element(
@@ -152,8 +153,11 @@ class Converter {
 }
 
 /** The encryption settings, with all defaults made explicit. */
-function encryptionAttributes({ cryptoCipher, cryptoHash, keySource, ipVersion }: TotemConfig): Record<string, string> {
+function encryptionAttributes(config: ClusterConfig): Record<string, string> {
+  const { cryptoCipher, cryptoHash, keySource, ipVersion } = config.totem;
   const key = {
+    // In a cluster.conf it would also turn off a cipher or hash.
+    ...(keySource === undefined && trustsNetwork(config) && { secauth: 'off' }),
     ...(keySource && 'file' in keySource && { keyfile: keySource.file }),
     ...(keySource && 'text' in keySource && { key: keySource.text }),
   };

@@ -264,7 +264,7 @@ export const TOTEM_DIRECTIVES = directivesOf('totem', {
     lenient: true,
     default: 'off',
     meaning:
-      '`on` defaults crypto_cipher to aes256 and crypto_hash to sha256. Set it explicitly in a mixed ring, because the development version of Corosync defaults to `on`.',
+      '`on` defaults crypto_cipher to aes256 and crypto_hash to sha256. A written `off` lets a [ring without a key](security.md#a-ring-without-a-key) carry secrets and commands. Set it explicitly in a mixed ring, because the development version of Corosync defaults to `on`.',
   },
   keyfile: {
     default: '/etc/corosync/authkey',

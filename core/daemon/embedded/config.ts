@@ -31,7 +31,8 @@ function sectionsOf({
   http,
 }: EmbeddedSettings): Section {
   const choosesCipher = ['secauth', 'crypto_cipher', 'crypto_hash'].some((name) => name in totem);
-  const encryption = key === undefined || choosesCipher ? {} : { crypto_cipher: 'aes256-gcm' };
+  // Nodes on a network have no key only if the program has passed `key: false`.
+  const encryption = key === undefined ? { secauth: 'off' } : choosesCipher ? {} : { crypto_cipher: 'aes256-gcm' };
   const links = nodes[0]!.addresses.map((_, link) => of('interface', { linknumber: link, mcastport: port + link }));
   const nodelist = nodes.map(({ id, name, addresses }) => {
     const byLink = Object.fromEntries(addresses.map((address, link) => [`ring${link}_addr`, address]));

@@ -11,6 +11,7 @@ import type { CfgActions, ReloadProgress } from '../../services/cfg/index.js';
 import { withoutKey, type DaemonCommands } from '../flight-recorder.js';
 import { NodePlugins, type PluginChanges } from '../node-plugins.js';
 import { dependencies } from './dependencies.js';
+import { exposurePart } from './exposure.js';
 import { cfgOf, networkPart } from './network.js';
 import { definePart, type Composition, type NodeAccess, type Part } from './part.js';
 import { recorderPart } from './recorder.js';
@@ -98,7 +99,11 @@ export class Reloader implements Part {
       // Before anything slow: the other nodes change their keys now.
       const { keys, readEncryption } = daemon.get(networkPart);
       // Awaited in either case, because the caller is inside a recorded input, and those do not nest.
-      keys.load(await (substitute?.totem ?? readEncryption()));
+      const encryption = await (substitute?.totem ?? readEncryption());
+      // The ring would drop its encryption even if the reload were then refused.
+      if (encryption.cryptoCipher === 'none' && daemon.config.totem.cryptoCipher !== 'none')
+        await daemon.find(exposurePart)?.checkReload?.(substitute ?? read ?? (await this.read()));
+      keys.load(encryption);
       access.command('reloadKey', { wanted: keys.wanted }, () => progress.keyLoaded());
       const loaded = substitute ?? read ?? (await this.read());
       const { config, changes, notApplied, pending } = reloadConfig(daemon.config, loaded, substitute !== undefined);

@@ -123,7 +123,7 @@ export class ConfigFile {
     return `${path}.removed`;
   }
 
-  /** Writes atomically and durably, with the owner of the file in use, and its mode unless there are passwords. */
+  /** Writes atomically and durably, with the owner of the file in use, and its mode unless there may be secrets. */
   private async write(target: string, bytes: Uint8Array, mode?: number): Promise<void> {
     const owner = await this.files.stat(this.named);
     const temporary = `${await this.path()}.partial`;

@@ -6,6 +6,7 @@ import { managementPlugin } from '../engine/index.js';
 import { isChorale } from '../../services/tuning/index.js';
 import { keyIdOf, withSecret } from '../../daemon/encryption/secret.js';
 import { dependencies } from '../../daemon/parts/dependencies.js';
+import { exposurePart } from '../../daemon/parts/exposure.js';
 import { portsPart } from '../../daemon/parts/machine.js';
 import { cfgOf, networkPart } from '../../daemon/parts/network.js';
 import type { Composition, Part } from '../../daemon/parts/part.js';
@@ -60,6 +61,7 @@ class Management {
         running,
         log,
         load: loadSource,
+        exposure: () => daemon.find(exposurePart)?.reason(),
         checkReload: async (next) => {
           for (const part of daemon.parts) await part.checkReload?.(next);
         },

@@ -17,10 +17,11 @@ import type { Reloader } from '../../daemon/parts/reload.js';
 import { decodeConfig } from '../../config/text/decode.js';
 import type { NodeReferences } from '../../host/node-references.js';
 import { differenceText, type PushDifference } from '../../protocol/management.js';
-import type { ConfigEvent, Outcome, Prepared, Request } from '../engine/contract.js';
+import { refused, type ConfigEvent, type Outcome, type Prepared, type Request } from '../engine/contract.js';
 import { ChangeKind, type Change } from '../engine/messages.proto.js';
 import type { EventPort } from '../../daemon/capabilities/event-ports.js';
 import type { ConfigWork } from './capability.js';
+import { cleartextObjection } from './cleartext.js';
 import { ConfigFile } from './config-file.js';
 import type { ConfigHost } from './config-host.js';
 import { editNodelist, isStep, sequelOf, summaryOf } from './edits.js';
@@ -53,6 +54,8 @@ export interface NodeConfigDependencies {
   checkReload(next: ClusterConfig): Promise<void>;
   /** What this configuration would stop or discard. */
   lossesOf(next: ClusterConfig, text: string, absent: readonly string[]): string[];
+  /** Why the ring must carry no secret, code or command. */
+  exposure(): string | undefined;
   validator(): Validator;
   reloader(): Pick<Reloader, 'request' | 'loaded' | 'substitute'>;
   connectivity(): Connectivity;
@@ -101,6 +104,8 @@ export class NodeConfig implements ConfigWork {
   }
 
   request(request: Request, caller?: Caller): Promise<Outcome> {
+    const objection = request.kind === 'push' && this.objectionTo(Buffer.from(request.text, 'base64'));
+    if (objection) return Promise.resolve(refused('change-refused', objection));
     return new Promise((resolve) => {
       const id = ++this.requests;
       this.waiting.set(id, { resolve, caller });
@@ -262,7 +267,12 @@ export class NodeConfig implements ConfigWork {
   read(): ReturnType<ConfigWork['read']> {
     return this.inTurn(async () => {
       const { bytes } = await this.textInUse();
-      const history = await this.readHistory().catch(() => undefined);
+      const { log, exposure } = this.dependencies;
+      const objection = this.objectionTo(bytes);
+      if (objection !== undefined)
+        return void log.log('error', `A member has missed a change, and cannot get this node's file: ${objection}`);
+      // It shows the values of earlier files.
+      const history = exposure() === undefined ? await this.readHistory().catch(() => undefined) : undefined;
       return { text: bytes.toString('base64'), history: history && JSON.stringify(history.changes) };
     }).catch(() => undefined);
   }
@@ -328,12 +338,24 @@ export class NodeConfig implements ConfigWork {
     await reloader.request();
   }
 
+  /** Why this file may neither be sent over the ring nor be taken from it. */
+  private objectionTo(bytes: Buffer): string | undefined {
+    const exposure = this.dependencies.exposure();
+    const objection = exposure && cleartextObjection(bytes, this.bytes);
+    return objection && `${objection}, but ${exposure}. Then run "chorale reload"`;
+  }
+
   private load(text: ConfigText): Promise<LoadedConfig> {
     return this.dependencies.load(text.asSource(this.stored.file));
   }
 
   private async changed(change: Change): Promise<{ text: ConfigText; kept: string[] }> {
-    if (change.kind === ChangeKind.REPLACE) return this.withOwnSettings(Buffer.from(change.text, 'base64'));
+    if (change.kind === ChangeKind.REPLACE) {
+      const pushed = Buffer.from(change.text, 'base64');
+      const objection = this.objectionTo(pushed);
+      if (objection !== undefined) throw new Error(objection);
+      return this.withOwnSettings(pushed);
+    }
     // A push needs a quorum that outlasts a reload, and the forced one of a recovery does not.
     const text = await this.textInUse(change.gone.length > 0 ? 'chorale reload' : undefined);
     this.bytes = text.bytes;

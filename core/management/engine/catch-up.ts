@@ -35,7 +35,10 @@ export class CatchUp {
     if (version === undefined || this.isWriting || this.clock.now() < this.notBefore) return;
     const sources = view.managed.filter((node) => view.states.get(node)!.summary.version === version);
     if (this.fetches === sources.length && this.problem === '') {
-      this.failed(version, `the file on ${view.names(sources)} has edits that are not in use: push or undo them`);
+      this.failed(
+        version,
+        `the file on ${view.names(sources)} has edits that are not in use: push or undo them, or see the log there`,
+      );
     }
     this.notBefore = this.clock.now() + RETRY_MS;
     this.send(Step.FETCH, { nodeId: sources[this.fetches++ % sources.length]! });
