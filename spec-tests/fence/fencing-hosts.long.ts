@@ -62,7 +62,7 @@ describe('fencing on laboratory hosts', function () {
         <fence><method name="hmc"><device name="hmc" port="lpar${id}"/></method></fence></clusternode>`,
     );
     const text = `<cluster name="lab" config_version="1">
-      <cman transport="udpu"/><totem token="5000"/><clusternodes>${nodes.join('')}</clusternodes>
+      <cman transport="udpu"/><totem token="5000" secauth="off"/><clusternodes>${nodes.join('')}</clusternodes>
       <fence_daemon post_join_delay="120" monitor_interval="0"/>
       <fencedevices><fencedevice name="hmc" agent="fence_lpar" ipaddr="hmc" login="hscroot" passwd="${HMC_PASSWORD}"
         managed="rack" hmc_version="3" ssh_path="${hmc}"/></fencedevices>

@@ -19,7 +19,7 @@ function configure(lab: Lab): void {
       <fence><method name="power"><device name="pdu" port="${id}"/></method></fence></clusternode>`,
   );
   const text = `<cluster name="lab" config_version="1">
-    <cman transport="udpu" two_node="1" expected_votes="1"/><totem token="5000"/>
+    <cman transport="udpu" two_node="1" expected_votes="1"/><totem token="5000" secauth="off"/>
     <clusternodes>${nodes.join('')}</clusternodes>
     <fence_daemon post_join_delay="120" monitor_interval="0"/>
     <fencedevices><fencedevice name="pdu" agent="${lab.file('agent')}" ip="pdu"/></fencedevices>
