@@ -1,5 +1,5 @@
 import type { ConfigSection } from '../../base/config-tree.js';
-import { mayHaveSecrets } from '../../base/passwords.js';
+import { PRIVATE_SECTIONS, mayHaveSecrets } from '../../base/passwords.js';
 import { bundledNameOf } from '../../base/service-table.js';
 import { parseConfig } from '../../config/syntax/tree.js';
 import { decodeConfig } from '../../config/text/decode.js';
@@ -17,7 +17,8 @@ const NOT_PUSHED = 'system.state_dir';
  */
 export function cleartextObjection(pushed: Uint8Array, own: Uint8Array = new Uint8Array()): string | undefined {
   const text = decodeConfig(pushed);
-  if (mayHaveSecrets(text)) return 'the file has a password, or a service_settings, fencing or amf section';
+  if (mayHaveSecrets(text))
+    return `the file has a password, or a section for parameters (${PRIVATE_SECTIONS.join(', ')})`;
   const known = new Set(choicesIn(decodeConfig(own)).map((lines) => JSON.stringify(lines)));
   const [path] = choicesIn(text).find((lines) => !known.has(JSON.stringify(lines)))?.[0] ?? [];
   return path && `the file changes ${path}, which decides what the nodes run or write`;
