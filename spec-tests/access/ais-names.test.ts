@@ -28,7 +28,8 @@ const QUEUE = { creationFlags: 1, size: [64, 64, 64, 64], retentionTime: 0n };
 const ckpt = (program: SimulatedProgram) => new CkptLibrary(program).initialize({}, B_01_01);
 const evt = (program: SimulatedProgram) => new EvtLibrary(program).initialize({}, B_01_01);
 const lck = (program: SimulatedProgram) => new LckLibrary(program).initialize({}, B_01_01);
-const msg = (program: SimulatedProgram) => new MsgLibrary(program).initialize({}, B_01_01);
+const msg = (program: SimulatedProgram) =>
+  new MsgLibrary(program).initialize({ queueGroupTrack: () => undefined }, B_01_01);
 const readCheckpoint = async (program: SimulatedProgram, name: string) =>
   (await ckpt(program)).checkpointOpen(name, null, Ckpt.READ, WAIT);
 const subscriber = async (program: SimulatedProgram, name: string) =>

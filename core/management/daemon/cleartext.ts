@@ -12,7 +12,7 @@ const DANGEROUS = /\.(?:exec_|service\.|totem\.|(?:logfile|flight_recorder|state
 const NOT_PUSHED = 'system.state_dir';
 
 /**
- * What keeps this file off a ring without encryption: a secret, or a choice of what the node runs that its own file does not make
+ * The reason to keep this file off a ring without encryption: a secret, or a choice of what the node runs that its own file does not make
  * already. Undefined if there is none.
  */
 export function cleartextObjection(pushed: Uint8Array, own: Uint8Array = new Uint8Array()): string | undefined {
