@@ -93,7 +93,7 @@ system {\ninstance: n${id}\nstate_dir: ${host.directory}/n${id}/state\nsched_rr:
   });
 
   it('keeps a stored deployment without running it, until the ring has a key', async () => {
-    await Promise.all(NODES.map((node) => must(node, 'leave', '--force')));
+    await Promise.all(NODES.map((node) => must(node, 'leave')));
     await start();
     expect(await status(1)).to.include('the deployed service counter does not run');
     const key = join(host.directory, 'key');
