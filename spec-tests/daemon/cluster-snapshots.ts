@@ -158,7 +158,7 @@ export function amfTree(isLost = false): unknown {
     assignment: 'FULLY_ASSIGNED',
     active: [`safSu=a,${group}`],
     standby: [`safSu=b,${group}`],
-    ...(isLost && { outage: 'it waits until berlin-1 is fenced' }),
+    ...(isLost && { outage: 'it waits until berlin-1 is fenced', unconfirmed: ['berlin-1'] }),
   };
   const units = [unit('a', 'berlin-1', 'ACTIVE'), unit('b', 'berlin-2', 'STANDBY')];
   return {

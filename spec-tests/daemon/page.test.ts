@@ -163,7 +163,9 @@ describe('daemon: the page (needs chromium)', () => {
     served.daemon.picture = { ...clusterPicture(), ...{ amf: amfTree(true) } };
     await page.getByText('lost, not fenced yet').waitFor();
     expect(await page.locator('#plugins .good').allInnerTexts()).to.deep.equal(['standby', 'up']);
-    expect(await page.locator('#plugins').innerText()).to.contain('running nowhere it waits until berlin-1 is fenced');
+    expect(await page.locator('#plugins').innerText()).to.contain(
+      'may still run on berlin-1 it waits until berlin-1 is fenced',
+    );
   });
 
   it('has one row for each application, with its state, nodes, time and reason', async () => {

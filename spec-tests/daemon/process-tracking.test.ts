@@ -23,6 +23,7 @@ import { Exemptions } from '../../core/daemon/process-helper/exemptions.js';
 import { ProcessHelper } from '../../core/daemon/process-helper/helper.js';
 import type { ProgramEvent } from '../../core/daemon/process-helper/messages.js';
 import { Programs } from '../../core/daemon/process-helper/programs.js';
+import { nodeClock } from '../../core/platform/node-clock.js';
 import { execFileSync } from '../support/commands.js';
 import { EngineUser } from './engine-user.js';
 
@@ -224,6 +225,33 @@ describe('tracking of programs that engines start', () => {
     exemptions.leaseExpired();
     for (const pid of exempt) await death(pid);
     expect(wereAlive).to.deep.equal([true, true]);
+  });
+
+  it("kills an engine's programs at its deadline, also those that start late, and no others", async () => {
+    const [helper, ports] = [new ProcessHelper(socket), new EventPorts((_event, happen) => happen())];
+    const otherUser = Object.assign(new EngineUser(), { service: 'other' });
+    try {
+      processes = new LocalProcesses(otherUser, ports, helper);
+      const events = otherUser.follow<ProcessEvent>();
+      processes.start(SERVER, events.listener);
+      const [, other] = pidsIn(new TextDecoder().decode((await events.next('output')).bytes));
+      processes = new LocalProcesses(user, ports, helper);
+      processes.killAt(nodeClock.now() + 600_000);
+      const one = await run(SERVER);
+      const deadlineMs = nodeClock.now() + 200;
+      processes.killAt(deadlineMs);
+      await one.next('ended');
+      expect(nodeClock.now()).to.be.at.least(deadlineMs - 2);
+      await death(one.daemon);
+
+      const late = user.follow<ProcessEvent>();
+      processes.start(SERVER, late.listener);
+      expect((await late.next('ended')).signal).to.equal('SIGKILL');
+      processes.killAt(Infinity);
+      expect([(await run(SERVER)).main, other].map(isAlive)).to.deep.equal([true, true]);
+    } finally {
+      otherUser.end();
+    }
   });
 
   it('passes on what is printed after the program has exited, if asked to', async () => {

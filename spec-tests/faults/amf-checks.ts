@@ -3,10 +3,10 @@ import { overlap, pairs, runningMs, withoutPauses } from './spans.js';
 
 /**
  * Two copies of the application run at a time only in the windows that docs/reference/ais/amf.md admits: while both sides of a partition
- * may be quorate, around a frozen host, and, without leases, while a daemon is stopped. On one node they never do.
+ * may be quorate, and around a frozen host. On one node they never do.
  */
-export function twoCopies(history: History, { overlapMs, wakingMs, hasLeases }: Bounds): string[] {
-  const pauses = history.pauses.filter(({ isFreeze }) => isFreeze || !hasLeases);
+export function twoCopies(history: History, { overlapMs, wakingMs }: Bounds): string[] {
+  const pauses = history.pauses.filter(({ isFreeze }) => isFreeze);
   const copies = history.copies.flatMap((copy) => withoutPauses(copy, pauses, wakingMs));
   return pairs(copies).flatMap(([one, other]) => {
     const both = overlap(one, other);

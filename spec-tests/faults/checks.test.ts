@@ -8,7 +8,7 @@ import { clusterMap } from './map-checks.js';
 import { rotationsEnd, undisturbed } from './network-checks.js';
 import { twoHolders, twoSides } from './quorum-checks.js';
 
-const BOUNDS: Bounds = { detectionMs: 400, overlapMs: 100, wakingMs: 50, answerMs: 500, hasLeases: false };
+const BOUNDS: Bounds = { detectionMs: 400, overlapMs: 100, wakingMs: 50, answerMs: 500 };
 
 /** A history in which node 1, 2, 3 ... has one program each. */
 function history(programs: readonly (readonly Entry[])[], more: Partial<History> = {}): History {
@@ -198,14 +198,14 @@ describe('the checks of the fault runs', () => {
       ]);
     });
 
-    it('outlives its stopped daemon only without leases, and a frozen host in any case', () => {
-      const check = (isFreeze: boolean, hasLeases: boolean): string[] => {
+    it('outlives a frozen host, but not its stopped daemon', () => {
+      const check = (isFreeze: boolean): string[] => {
         const pauses = [{ node: 1, from: 100, to: 5000, isFreeze }];
         const copies = [copy(1, 0, 5020), copy(2, 1000, 9000)];
-        return twoCopies(history([], { copies, pauses }), { ...BOUNDS, hasLeases });
+        return twoCopies(history([], { copies, pauses }), BOUNDS);
       };
-      expect([check(false, false), check(true, false), check(true, true)].flat()).to.deep.equal([]);
-      expect(check(false, true)).to.have.length(1);
+      expect(check(true)).to.deep.equal([]);
+      expect(check(false)).to.have.length(1);
     });
 
     it('is active after the faults, and while one lasts', () => {

@@ -267,7 +267,6 @@ export interface Bounds {
   readonly wakingMs: number;
   /** All services answer again so long after the faults have ended, and most nodes so long after a fault has begun. */
   readonly answerMs: number;
-  readonly hasLeases: boolean;
 }
 
 export function isOnSatellite({ node }: { readonly node: number }): boolean {

@@ -25,7 +25,6 @@ function timeouts(token: number | 'default', tokenMs: number): Mode {
       overlapMs: detectionMs + MARGIN_MS,
       wakingMs: 500,
       answerMs: 15_000 + 2 * detectionMs,
-      hasLeases: false,
     },
   };
 }
@@ -37,7 +36,7 @@ export function modesFor(nodes: number): Record<'timeouts' | 'leases' | 'default
     leases: {
       ...short,
       settings: { ...short.settings, totem: [`host_timeout: ${HOST_TIMEOUT_MS}`] },
-      bounds: { ...short.bounds, detectionMs: HOST_TIMEOUT_MS, overlapMs: MARGIN_MS, hasLeases: true },
+      bounds: { ...short.bounds, detectionMs: HOST_TIMEOUT_MS, overlapMs: MARGIN_MS },
     },
     defaults: timeouts('default', 3000 + 650 * (nodes - 2)),
   };

@@ -105,6 +105,13 @@ describe('an expired lease', function () {
     expect(overlapping, 'starts while another copy was running').to.deep.equal([]);
   });
 
+  it('does so on a ring without leases too', async () => {
+    const cluster = await start(all('chorale'), { services: ['chorale/amf'] }, installComponent);
+    const stopped = await failOver(cluster, 'a stopped daemon', (host) => cluster.daemon(host).signal('SIGSTOP'));
+    cluster.daemon(stopped).signal('SIGCONT');
+    expect(starts(cluster).map(({ alone }) => alone)).to.deep.equal([true, true]);
+  });
+
   it('is replayed from the flight recorder, together with the merge that follows', async () => {
     const cluster = await start(all('chorale'), { ...LEASES, system: ['rehearsal: no', 'flight_recorder: yes'] });
     const from = await cluster.lab.block([3]);

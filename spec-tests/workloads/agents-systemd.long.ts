@@ -6,7 +6,7 @@ import { DebianHosts } from '../install/debian-hosts.js';
 
 const IDS = [1, 2, 3];
 const ADDRESS = '10.77.0.100';
-/** The default without fencing: the advised stop timeout of a systemd unit. */
+/** The default with `"fencing": false`: the advised stop timeout of a systemd unit. */
 const TAKEOVER_DELAY_MS = 100_000;
 const UNIT = '[Service]\nExecStart=/bin/sleep infinity\n';
 const FENCE_AGENT = '#!/bin/sh\ncat >/dev/null\n[ ! -e /run/broken ]\n';
@@ -30,7 +30,9 @@ const COMPONENTS = {
   address: { agent: 'ocf:heartbeat:IPaddr2', parameters: { ip: ADDRESS, cidr_netmask: 24 } },
   web: { agent: 'systemd:web', level: 1, monitorInterval: 3_600_000 },
 };
-const AMF_JSON = JSON.stringify({ applications: { shop: { nodes: ['n1', 'n2'], components: COMPONENTS } } });
+const AMF_JSON = JSON.stringify({
+  applications: { shop: { nodes: ['n1', 'n2'], fencing: false, components: COMPONENTS } },
+});
 
 describe("Debian's resource agents under the shipped systemd unit", function () {
   this.timeout(600_000);

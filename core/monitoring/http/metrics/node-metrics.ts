@@ -168,7 +168,7 @@ const SERVICES: readonly Metric<NodeSnapshot>[] = [
 ];
 
 const WORKLOADS: readonly Metric<NodeSnapshot>[] = [
-  gauge('workload_down', 'Whether an application or service is wanted, but running nowhere', (it) =>
+  gauge('workload_down', 'Whether an application or service is wanted, but not known to run', (it) =>
     workloadsOf(it).map(({ service, name, outage }) => [{ service, name }, Number(outage !== '')]),
   ),
   gauge('workload_error_info', 'The last error of a workload that is down, as a label; always 1', (it) =>

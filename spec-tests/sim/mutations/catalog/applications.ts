@@ -85,8 +85,8 @@ export const applicationMutations: readonly Mutation[] = [
     'holder-leaves-unfenced',
     'a node that leaves with a leftover is fenced first',
     'lost-nodes.ts',
-    '!waits && !this.participants.has(node)',
-    '!this.participants.has(node)',
+    'waits || this.participants.has(node)',
+    'this.participants.has(node)',
   ),
   ofAgents(
     'cleanup-command-skipped',
