@@ -41,11 +41,6 @@ export const REPLICATION = defineConditions({
     text: 'service {name} refuses changes: {cause}',
     notes: 'Too many disks are full or failing.',
   },
-  'partitions-unprotected': {
-    severity: 'critical',
-    text: 'two partitions can be active at once under this quorum rule: run service coordination on all nodes, or configure fencing',
-    notes: 'The manager of the workloads has [only the quorum flag](../concepts/guarantees.md#quorum-rules).',
-  },
   'durable-state-damaged': {
     severity: 'warning',
     text: 'the stored state of service {name} on node {nodeId} is damaged: {damage}; check the disk',

@@ -10,7 +10,7 @@ import {
 
 const REQUIRE_QUORUM: DirectivePath = 'ais.require_quorum';
 
-/** What the node's authority lets AMF do. With `require_quorum: no`, only the quorum provider decides, as in openais. */
+/** AMF's view of the node's authority. With `require_quorum: no`, only the quorum provider decides, as in openais. */
 export class Permission implements QuorumView {
   readonly authority: Authority;
   /** The time at which the process helper kills the components. */
@@ -72,7 +72,7 @@ export class Permission implements QuorumView {
 
   /** An operator has declared that this absent node is off. */
   isAcknowledged(node: number): boolean {
-    return (this.authority as { isFenced?(node: number): boolean }).isFenced?.(node) === true;
+    return this.authority.isFenced(node);
   }
 
   /** The context for the engine and its parts. */

@@ -22,7 +22,6 @@ import { conditionsOf } from './warnings.js';
 export interface LocalView {
   readonly nodeId: number;
   readonly quorate: boolean;
-  readonly quorumWarning?: Condition | undefined;
   readonly fencingWarnings: readonly Condition[];
   readonly overdueChecks: readonly string[];
   readonly failureAges: FailureAges;

@@ -14,7 +14,6 @@ export function conditionsOf(cluster: Cluster, view: LocalView): Condition[] {
   const warnings: Condition[] = [];
   if (view.obstacle !== undefined)
     warnings.push(RGMANAGER.raise('rgmanager-starts-nothing', { obstacle: view.obstacle }));
-  if (view.quorumWarning !== undefined) warnings.push(view.quorumWarning);
   if (!view.hasFencing && !view.doesWithoutFencing) warnings.push(RGMANAGER.raise('rgmanager-without-fencing'));
   for (const [nodeId, { isNeeded }] of lostNodes(cluster)) {
     const remedy = view.members.includes(nodeId) ? 'loads chorale/rgmanager again' : 'is fenced or returns';

@@ -24,8 +24,6 @@ export interface Availability {
   readonly awaitsChanges?: true;
   /** @internal With `awaitsChanges`: a fencing, which is probably under way, ends the wait. */
   readonly awaitsFencing?: true;
-  /** @internal With `awaitsChanges`: the announcements of the members that have this ring's latest log. */
-  readonly latestAnnouncements?: readonly Uint8Array[];
   /** @internal The state is empty or in the middle of the replay. A node without quorum is `unavailable` even then. */
   readonly isLoading?: true;
   /** The cause and the remedy. Empty while the service is serving. */

@@ -2,15 +2,16 @@ import type { Condition } from '../../base/conditions.js';
 import type { Fencing } from '../../base/fencing.js';
 import { authorityOf, type Authority } from '../../host/authority/authority.js';
 import type { PluginContext, QuorumView } from '../../host/plugin.js';
-import { REPLICATION } from '../conditions.js';
-
-const UNPROTECTED = REPLICATION.raise('partitions-unprotected');
 
 /**
  * The node's `Authority` in the form that `QuorumGate` takes. While `hasFencing` holds, the caller waits for the fence service before each
  * takeover, so the provider's flag is enough. The end of a lease has no event, so poll at least every 100 ms, as `QuorumGate` does.
  */
 export class LeasedQuorum implements QuorumView {
+  /** @deprecated It is never set. */
+  readonly condition: Condition | undefined;
+  /** @deprecated It is never set. */
+  readonly warning: string | undefined;
   private readonly authority: Authority;
 
   constructor(
@@ -42,16 +43,6 @@ export class LeasedQuorum implements QuorumView {
   /** Why a node that the provider calls quorate has no authority. */
   get obstacle(): string | undefined {
     return this.authority.provider.quorate && !this.hasFencing() ? this.authority.obstacle : undefined;
-  }
-
-  /** Set if too few nodes can record the voters, so that only the provider decides. */
-  get condition(): Condition | undefined {
-    return this.authority.isUnprotected && !this.hasFencing() ? UNPROTECTED : undefined;
-  }
-
-  /** The text of `condition`. */
-  get warning(): string | undefined {
-    return this.condition?.text;
   }
 
   /** Whether work may start: the leases of all absent nodes have ended, at least `delayMs` ago. */

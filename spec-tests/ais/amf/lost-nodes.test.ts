@@ -105,6 +105,14 @@ describe('AMF without the fence service: a lost node', function () {
     });
   }
 
+  for (const sections of ['', PROVIDER.replace('}', 'two_node: 1\n}')])
+    it(`runs no second copy in a pair whose cable fails (${sections ? 'two_node' : 'no provider'})`, async () => {
+      await start(PROGRAM, { nodes: 2, sections });
+      cutOff(1);
+      await watch(40_000);
+      expect(copies()).to.deep.equal([1]);
+    });
+
   it('costs no time beyond its ring lease', async () => {
     await start(PROGRAM, { totem: 'host_timeout: 500' });
     cutOff(1);
@@ -150,6 +158,20 @@ describe('AMF without the fence service: a lost node', function () {
     expect(copies()).to.have.length(1);
     expect(engineOf(2).workloads[0]!.outage).to.equal(undefined);
   });
+
+  for (const [file, setup] of [
+    ['three nodes', {}],
+    ['a pair without a provider', { nodes: 2, sections: '' }],
+  ] as const)
+    it(`gives them up at once when an operator acknowledges that it is off (${file})`, async () => {
+      await start({ components: { db: { agent: 'lsb:db' } } }, setup);
+      cluster.powerOff(1);
+      mounted.clear();
+      await watch(15_000);
+      expect(warningOn(2)).to.contain('may still run on n1').and.contain('chorale fence ack');
+      cluster.node(2).authority.acknowledge(1);
+      expect(await failover()).to.be.below(1000);
+    });
 
   it('keeps them across a restart of all other daemons', async () => {
     await start(AGENT);
