@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { definePlugin } from 'chorale/sdk';
 import type { LocalWork } from 'chorale/sdk/engine';
 import { warningsOf } from '../../plugins/fence/warnings.js';
+import { votequorumPlugins } from '../durable/journal-cluster.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
 import { FenceCluster, device, methods, type FenceClusterOptions } from './cluster.js';
 
@@ -186,7 +187,9 @@ describe('fence: membership of the domain', () => {
   });
 
   it('takes work over after an acknowledgement while the fabric device is down', async () => {
-    await begin({ nodes: 2, hasQuorum: false, fence: fabric, amf: true });
+    const votes = new Map([1, 2].map((id) => [id, 1]));
+    const plugins = (id: number) => votequorumPlugins(id, { two_node: 1 }, votes);
+    await begin({ nodes: 2, hasQuorum: false, plugins, fence: fabric, amf: true });
     const [owner] = world.active as [number];
     world.behaviour = () => 'fails';
     world.powerOff(owner);
