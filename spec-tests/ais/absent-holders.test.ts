@@ -12,18 +12,25 @@ import { A1, RWC, text } from './ckpt/cluster.js';
 import { outcomeName } from './cluster.js';
 
 const AUTOMATIC = { dispatch: 'automatic' } as const;
+const FENCING = `service {\nname: chorale/fence\n}
+fencing {
+  device {\nname: switch\nagent: fence_switch\n}
+  node {\nname: n3\nmethod {\nname: power\ndevice {\nname: switch\nport: 3\n}\n}\n}
+}
+`;
 
 describe('two nodes that have restarted out of reach of the third', () => {
   let cluster: ConfiguredCluster;
   let lines: string[];
 
-  beforeEach(async () => {
+  async function boot(more = ''): Promise<void> {
     lines = [];
-    const file = initFile(3, 'chorale/ckpt', 'chorale/lck');
+    const file = initFile(3, 'chorale/ckpt', 'chorale/lck') + more;
     cluster = await SimulatedCluster.fromConfiguration(file, { log: (line) => lines.push(line) });
     await cluster.start();
     await cluster.formed(1, 2, 3);
-  });
+  }
+  beforeEach(() => boot());
   afterEach(() => cluster.close());
 
   async function restart(): Promise<void> {
@@ -79,6 +86,22 @@ describe('two nodes that have restarted out of reach of the third', () => {
     cluster.partition();
     await cluster.formed(1, 2, 3);
     expect(await cluster.settled(read(3))).to.equal('new');
+  });
+
+  it('go on when it is fenced', async () => {
+    cluster.close();
+    await boot(FENCING);
+    await create(1, 'lost');
+    await restart();
+    const reading = read(1);
+    await expectWait(reading);
+    for (const node of [1, 2])
+      cluster.machine(node).install('fence_switch', (agent) => {
+        cluster.powerOff(3);
+        agent.exit(0);
+      });
+    expect(await cluster.settled(reading)).to.equal('NOT_EXIST');
+    expect(lines.join('\n')).to.include('without the last changes of node 3, because it is fenced');
   });
 
   it('go on waiting after another restart', async () => {

@@ -76,7 +76,8 @@ describe('the SA Forum services without a setting', () => {
       expect(text((await cluster.settled(checkpoint.read([{ sectionId: 's' }])))[0])).to.equal('alone');
     });
 
-    for (const size of [3])
+    // A pair from init's file has no quorum after a split.
+    for (const size of name === "init's file" ? [3] : [2, 3])
       it(`serve on one side of a split of ${size} nodes with ${name}`, async () => {
         await boot(fileOf(size));
         expect(await splitOff(size)).to.deep.equal({ holders: [1], writers: [1] });
@@ -93,5 +94,26 @@ describe('the SA Forum services without a setting', () => {
   it('serve on both sides if the file asks for it', async () => {
     await boot(byHand(3, 'ais {\nrequire_quorum: no\n}\n'));
     expect((await splitOff(3)).writers).to.have.members([1, 3]);
+  });
+
+  it('then leave a lock with the node that has served, when its peer reboots and joins late', async () => {
+    const pair = (cluster = await SimulatedCluster.fromConfiguration(byHand(2, 'ais {\nrequire_quorum: no\n}\n')));
+    const stripped: number[] = [];
+    async function lock(node: number): Promise<void> {
+      const callbacks = { lockStripped: () => void stripped.push(node) };
+      const lck = await new LckLibrary(pair.program(node)).initialize(callbacks, B_01_01, AUTOMATIC);
+      await (await lck.resourceOpen('R', 1, END)).lock(LockMode.EX, 0, 0n, END);
+    }
+    await pair.start();
+    await pair.formed(1, 2);
+    pair.powerOff(1);
+    await pair.settled(lock(2));
+    pair.partition([1], [2]);
+    await pair.start(1);
+    await pair.formed(1);
+    await pair.settled(lock(1));
+    pair.partition();
+    await pair.until(() => stripped.length > 0, 'the merge');
+    expect(stripped).to.deep.equal([1]);
   });
 });

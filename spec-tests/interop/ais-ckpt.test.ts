@@ -7,6 +7,7 @@ import { endOf } from '../../core/platform/child-end.js';
 import { CkptLibrary, CreationFlags, OpenFlags, type Ckpt } from '../../plugins/ckpt/index.js';
 import { daemonRow } from '../ais/rows.js';
 import { eventually } from '../support/wait.js';
+import { onBothSides } from './ais-lab.js';
 import { Lab, needsLab, type Daemon } from './lab.js';
 import { programFile } from '../support/program-file.js';
 
@@ -104,18 +105,19 @@ describe('CKPT on three hosts', function () {
     },
   );
 
-  it('both sides of a partition write, then meet', async () => {
-    const sides = [await start(1, 'left', 'w'), await start(3, 'right', 'w')];
-    lab.split([1], [2, 3]);
-    await daemons[0]!.on([1]);
-    await daemons[1]!.on([2, 3]);
-    for (const writer of sides) await more(writer);
-    lab.heal();
-    await lab.oneRing();
-    for (const writer of sides) await more(writer);
-    for (const writer of sides) await killed(writer);
-    for (const writer of sides) await allHave(writer, 1, 2, 3);
-  });
+  it('both sides of a partition write, then meet', () =>
+    onBothSides(lab, async () => {
+      const sides = [await start(1, 'left', 'w'), await start(3, 'right', 'w')];
+      lab.split([1], [2, 3]);
+      await daemons[0]!.on([1]);
+      await daemons[1]!.on([2, 3]);
+      for (const writer of sides) await more(writer);
+      lab.heal();
+      await lab.oneRing();
+      for (const writer of sides) await more(writer);
+      for (const writer of sides) await killed(writer);
+      for (const writer of sides) await allHave(writer, 1, 2, 3);
+    }));
 
   it('every node is restarted in turn during writes', async () => {
     for (const host of [1, 2, 3]) {

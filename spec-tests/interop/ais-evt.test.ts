@@ -8,6 +8,7 @@ import { ChannelOpenFlags, EvtLibrary, type Evt, type EvtChannel } from '../../p
 import { daemonRow } from '../ais/rows.js';
 import { endProcess } from '../support/end-process.js';
 import { eventually } from '../support/wait.js';
+import { onBothSides } from './ais-lab.js';
 import { Lab, needsLab, type Daemon } from './lab.js';
 import { programFile } from '../support/program-file.js';
 
@@ -121,25 +122,26 @@ describe('EVT on three hosts', function () {
     await allRetain('node', [1, 2, 3], lines());
   });
 
-  it('both sides of a partition publish, then meet', async () => {
-    const sides = [await listen(1, 'sides'), await listen(2, 'sides'), await listen(3, 'sides')];
-    const [left, right] = [start(1, 'sides', 'publish', 'l'), start(3, 'sides', 'publish', 'r')];
-    await eventually('events', () => left.lines().length > 50 && right.lines().length > 50);
-    lab.split([1], [2, 3]);
-    await daemons[0]!.on([1]);
-    await daemons[1]!.on([2, 3]);
-    const before = [left, right].map(({ lines }) => lines().length);
-    await eventually('events apart', () => [left, right].every(({ lines }, i) => lines().length > before[i]! + 200));
-    for (const { program } of [left, right]) await killed(program);
-    lab.heal();
-    await lab.oneRing();
-    const answered = [...left.lines(), ...right.lines()];
-    for (const { texts } of sides) {
-      await eventually('all events at all', () => answered.every((text) => texts.includes(text)));
-      expect(new Set(texts).size, 'events twice').to.equal(texts.length);
-    }
-    await allRetain('sides', [1, 2, 3], answered);
-  });
+  it('both sides of a partition publish, then meet', () =>
+    onBothSides(lab, async () => {
+      const sides = [await listen(1, 'sides'), await listen(2, 'sides'), await listen(3, 'sides')];
+      const [left, right] = [start(1, 'sides', 'publish', 'l'), start(3, 'sides', 'publish', 'r')];
+      await eventually('events', () => left.lines().length > 50 && right.lines().length > 50);
+      lab.split([1], [2, 3]);
+      await daemons[0]!.on([1]);
+      await daemons[1]!.on([2, 3]);
+      const before = [left, right].map(({ lines }) => lines().length);
+      await eventually('events apart', () => [left, right].every(({ lines }, i) => lines().length > before[i]! + 200));
+      for (const { program } of [left, right]) await killed(program);
+      lab.heal();
+      await lab.oneRing();
+      const answered = [...left.lines(), ...right.lines()];
+      for (const { texts } of sides) {
+        await eventually('all events at all', () => answered.every((text) => texts.includes(text)));
+        expect(new Set(texts).size, 'events twice').to.equal(texts.length);
+      }
+      await allRetain('sides', [1, 2, 3], answered);
+    }));
 
   it('every node is restarted in turn while events are published', async () => {
     const answered: string[] = [];

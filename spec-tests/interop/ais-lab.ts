@@ -1,10 +1,26 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { daemonBindings, type LibraryBindings } from 'chorale/sdk';
+import { ControlClient } from '../../core/client/control-client.js';
 import { endOf, hasEnded } from '../../core/platform/child-end.js';
 import { eventually } from '../support/wait.js';
 import { Lab, needsLab, type Daemon, type Kind } from './lab.js';
 import { programFile } from '../support/program-file.js';
+
+/** Runs `work` with `require_quorum: no`. The suite's other tests restart nodes, which would then serve an empty state. */
+export async function onBothSides(lab: Lab, work: () => Promise<void>): Promise<void> {
+  async function set(value: string): Promise<void> {
+    lab.configure({ ...lab.settings, sections: [`ais {\n  require_quorum: ${value}\n}`] });
+    for (const { socket } of lab.daemons) {
+      const control = await ControlClient.connect({ path: socket });
+      await control.reload().finally(() => control.close());
+    }
+    await lab.oneRing();
+  }
+  await set('no');
+  await work();
+  await set('yes');
+}
 
 /**
  * One AIS service on hosts of the laboratory, with programs of it in processes of their own, that go through the failures

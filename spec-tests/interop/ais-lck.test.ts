@@ -4,7 +4,7 @@ import { B_01_01, SA_TIME_END, SA_TIME_ONE_SECOND } from 'chorale/sdk';
 import { LckLibrary, LockFlags, LockMode, LockStatus, ResourceOpenFlags, type Lck } from '../../plugins/lck/index.js';
 import { daemonRow } from '../ais/rows.js';
 import { eventually } from '../support/wait.js';
-import { ServiceLab, type LabProgram } from './ais-lab.js';
+import { ServiceLab, onBothSides, type LabProgram } from './ais-lab.js';
 import { now } from './ais-program.js';
 
 /** Somebody had the lock, from when he knew it until he gave it up: what was taken from him ends for certain at its beginning. */
@@ -95,26 +95,27 @@ describe('LCK on three hosts', function () {
   daemonRow(
     ['LCK-HA-07'],
     'both sides of a partition lock, then meet: one of two holders is left, the other is told',
-    async () => {
-      const other = await lckOn(1);
-      parted.from = now();
-      await hosts.part([1], [2, 3]);
-      await goesOn(...lockers);
-      await isKept(2, 3);
-      // It waits for the lease of the holder that is out of reach.
-      const second = await attempt(other.lck, 0);
-      expect(second.status, 'on the other side').to.equal('GRANTED');
-      await hosts.meet();
-      await eventually('the word to who lost the lock', () => other.stripped.includes(second.lockId));
-      parted.to = now();
-      const unlock = await other.lck
-        .resourceUnlock(second.lockId, SA_TIME_END)
-        .catch((thrown: Error) => thrown.message);
-      expect(unlock).to.match(/SA_AIS_ERR_NOT_EXIST/);
-      await isKept(1, 2, 3);
-      await goesOn(...lockers);
-      await other.lck.finalize();
-    },
+    () =>
+      onBothSides(hosts.lab, async () => {
+        const other = await lckOn(1);
+        parted.from = now();
+        await hosts.part([1], [2, 3]);
+        await goesOn(...lockers);
+        await isKept(2, 3);
+        // It waits for the lease of the holder that is out of reach.
+        const second = await attempt(other.lck, 0);
+        expect(second.status, 'on the other side').to.equal('GRANTED');
+        await hosts.meet();
+        await eventually('the word to who lost the lock', () => other.stripped.includes(second.lockId));
+        parted.to = now();
+        const unlock = await other.lck
+          .resourceUnlock(second.lockId, SA_TIME_END)
+          .catch((thrown: Error) => thrown.message);
+        expect(unlock).to.match(/SA_AIS_ERR_NOT_EXIST/);
+        await isKept(1, 2, 3);
+        await goesOn(...lockers);
+        await other.lck.finalize();
+      }),
   );
 
   daemonRow(['LCK-HA-05'], 'every node is restarted in turn', async () => {

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { daemonRow } from '../ais/rows.js';
 import { eventually } from '../support/wait.js';
-import { ServiceLab, type LabProgram } from './ais-lab.js';
+import { ServiceLab, onBothSides, type LabProgram } from './ais-lab.js';
 
 const QUEUE = 'jobs';
 
@@ -67,12 +67,14 @@ describe('MSG on three hosts', function () {
     expect(senders[2]!.said('lost')).to.have.length(1);
   });
 
-  daemonRow([], 'both sides of a partition send, one reads; then they meet', async () => {
-    await hosts.part([1], [2, 3]);
-    await goesOn(...senders);
-    await hosts.meet();
-    await goesOn(...senders);
-  });
+  daemonRow([], 'both sides of a partition send, one reads; then they meet', () =>
+    onBothSides(hosts.lab, async () => {
+      await hosts.part([1], [2, 3]);
+      await goesOn(...senders);
+      await hosts.meet();
+      await goesOn(...senders);
+    }),
+  );
 
   daemonRow([], 'every node is restarted in turn', async () => {
     await hosts.restartAll(() => goesOn(...senders));
