@@ -104,6 +104,14 @@ describe('two nodes that have restarted out of reach of the third', () => {
     expect(lines.join('\n')).to.include('without the last changes of node 3, because it is fenced');
   });
 
+  it('go on when an operator says that it is off', async () => {
+    await create(1, 'lost');
+    await restart();
+    cluster.powerOff(3);
+    expect(cluster.node(1).authority.acknowledge(3)).to.equal(undefined);
+    expect(await cluster.settled(read(1))).to.equal('NOT_EXIST');
+  });
+
   it('go on waiting after another restart', async () => {
     await create(1, 'kept');
     await restart();

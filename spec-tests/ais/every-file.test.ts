@@ -91,6 +91,31 @@ describe('the SA Forum services without a setting', () => {
     expect(await splitOff(3)).to.deep.equal({ holders: [1], writers: [1] });
   });
 
+  it('serve in half of a fenced pair only after the fencing, and leave its locks alone', async () => {
+    const node = (id: number): string =>
+      `node {\nname: ${simulatedAddress(id)}\nmethod {\nname: power\ndevice {\nname: switch\nport: ${id}\n}\n}\n}\n`;
+    const fencing = `fencing {\ndevice {\nname: switch\nagent: fence_switch\n}\n${each(2, node)}}\n`;
+    const file = `${FILES["pcs's file"]!(2)}service {\nname: chorale/fence\n}\n${fencing}`;
+    const pair = (cluster = await SimulatedCluster.fromConfiguration(file));
+    let canSwitch = true;
+    for (const id of [1, 2]) pair.machine(id).install('fence_switch', (agent) => agent.exit(canSwitch ? 0 : 1));
+    await pair.start();
+    await pair.formed(1, 2);
+    const events: string[] = [];
+    const callbacks = { lockStripped: () => void events.push('stripped') };
+    const lck = await pair.settled(new LckLibrary(pair.program(2)).initialize(callbacks, B_01_01, AUTOMATIC));
+    await pair.settled(lck.resourceOpen('R', 1, END).then((one) => one.lock(LockMode.EX, 0, 0n, END)));
+    await pair.run(8000);
+    canSwitch = false;
+    pair.powerOff(1);
+    const opening = open(2).then(() => events.push('opened'));
+    await pair.run(20_000);
+    expect(events).to.deep.equal([]);
+    canSwitch = true;
+    await pair.settled(opening);
+    expect(events).to.deep.equal(['opened']);
+  });
+
   it('serve on both sides if the file asks for it', async () => {
     await boot(byHand(3, 'ais {\nrequire_quorum: no\n}\n'));
     expect((await splitOff(3)).writers).to.have.members([1, 3]);

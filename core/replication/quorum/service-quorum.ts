@@ -1,6 +1,5 @@
 import type { Timer } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
-import type { Fencing } from '../../base/fencing.js';
 import { nodeList } from '../../base/node-list.js';
 import { authorityOf, type Authority } from '../../host/authority/authority.js';
 import type { PluginContext } from '../../host/plugin.js';
@@ -251,8 +250,8 @@ export class ServiceQuorum {
     const listed = context.cluster?.rules().votes;
     const isListed = (node: number): boolean => listed === undefined || listed.size === 0 || listed.has(node);
     // Fencing does not erase a disk.
-    const fencing = ring.lost.mayBeStored ? undefined : context.service?.<Fencing>('fence');
-    return ring.lost.absent.filter((node) => isListed(node) && fencing?.stateOf(node) !== 'fenced');
+    const { absent, mayBeStored } = ring.lost;
+    return absent.filter((node) => isListed(node) && (mayBeStored || !this.authority.isFenced(node)));
   }
 
   private check(): void {
