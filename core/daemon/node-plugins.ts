@@ -278,7 +278,7 @@ export class NodePlugins {
   }
 
   /**
-   * What a configuration would stop or discard if all nodes applied it.
+   * The work and data that would end if all nodes applied a configuration.
    * @param absent the names of the nodes that will apply it, and cannot be asked
    */
   lossesOf(next: ClusterConfig, text: string | undefined, absent: readonly string[] = []): string[] {

@@ -24,7 +24,7 @@ export interface NextSettings extends Pick<ConfigurationView, 'get' | 'keys'> {
  */
 export type Losses<Engine = ServiceEngine> = (engine: Engine, next: NextSettings | undefined) => readonly string[];
 
-/** @internal What unloading a service on all nodes would end. With `returns`, it is loaded again at once, and finds its files. */
+/** @internal The losses if all nodes unload a service. With `returns`, it is loaded again at once, and finds its files. */
 export function lossesOfUnload(host: PluginHost, name: string, returns = false): string[] {
   const service = host.service(name);
   if (service === undefined || !mayHaveLosses(service)) return [];
@@ -35,11 +35,13 @@ export function lossesOfUnload(host: PluginHost, name: string, returns = false):
   return asked(service, () => (plugin.losses ? plugin.losses(engine, undefined) : evidentLosses(service, returns)));
 }
 
-/** @internal What unloading a service on this node alone would end. */
+/** @internal The losses if this node alone unloads a service. */
 export function lossesOfLocalUnload(host: PluginHost, name: string, nodeId: number): string[] {
   const losses = lossesOfUnload(host, name);
   const service = host.service(name);
   if (losses.length === 0 || !host.runsElsewhere(service!.id)) return losses;
+  // The ring may still list a member that has just unloaded it.
+  if (inMemoryReplicaOf(service!.engine)?.copyStatus(!service!.running).kind === 'latest') return losses;
   const answers = host.checkDeparture({ nodes: [nodeId], kind: 'stop' });
   const { obstacle } = answers.find((answer) => answer.service === name && answer.obstacle !== undefined) ?? {};
   if (obstacle !== undefined && service!.ready) return [`service ${name} cannot go on without this node: ${obstacle}`];
@@ -48,7 +50,7 @@ export function lossesOfLocalUnload(host: PluginHost, name: string, nodeId: numb
   return isBusy ? [`service ${name} would no longer supervise the work on this node`] : [];
 }
 
-/** @internal What a service that stays would end under another configuration. One that does not run applies none. */
+/** @internal The losses of a service that stays and gets another configuration. One that does not run applies none. */
 export function lossesOfChange(service: HostedService, next: NextSettings): string[] {
   const { plugin, engine, ready } = service;
   return ready && plugin.losses !== undefined ? asked(service, () => plugin.losses!(engine, next)) : [];
@@ -73,7 +75,7 @@ function doubtAbout({ state, ready, durability }: HostedService): string | undef
   return status === undefined || status.state === 'serving' ? undefined : 'does not serve';
 }
 
-/** What the host can see of a service whose manifest does not tell. */
+/** The default for a service whose manifest does not tell. */
 function evidentLosses({ name, engine, plugin, durability }: HostedService, returns: boolean): string[] {
   const workloads = engine.drainNode === undefined ? [] : plugin.monitoring?.status?.(engine).workloads;
   const work = workloads?.map((one) => `${one.name} (${one.state}) would stop`) ?? [
@@ -84,6 +86,7 @@ function evidentLosses({ name, engine, plugin, durability }: HostedService, retu
       ? [...work, `service ${name} has stored data, which no program could reach any more`]
       : work;
   const replica = inMemoryReplicaOf(engine);
+  if (returns && replica?.storesState === true) return work;
   const hasData = replica === undefined ? engine.sync !== undefined : replica.hasData !== false;
   return hasData ? [...work, `service ${name} ${replica?.hasData ? 'has' : 'may have'} data in memory`] : work;
 }

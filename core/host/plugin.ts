@@ -142,7 +142,7 @@ export interface PluginManifest<Client = unknown> {
   /** For `chorale node remove` and `chorale recover`: finds a node in the plugin's own sections of corosync.conf. */
   readonly nodeReferences?: NodeReferences;
   /**
-   * What a push, a reload or an unload would stop or discard, so that it needs `--force`. Default: the workloads of an engine with
+   * The work and data that a push, a reload or an unload would end, so that it needs `--force`. Default: the workloads of an engine with
    * `drainNode`, and any state.
    */
   losses?(...about: Parameters<Losses>): readonly string[];

@@ -151,7 +151,10 @@ describe('management: a change that would stop work or discard data', () => {
     await form(file(1, service));
     await cluster.until(() => running.size === 1, 'the start');
     for (const node of cluster.nodeIds) cluster.machine(node).configuration = file(2, '');
-    await rejects(reload(), /service:shop \(start\w+ on n\d\) would be removed/);
+    await rejects(reload(), /service:shop \(start\w+ on n\d\) would no longer be kept running/);
+    cluster.machine(1).configuration = file(2, service).replace('<rm ', '<rm disabled="1" ');
+    await rejects(reload(), /service:shop .* would no longer/);
+    cluster.machine(1).configuration = file(2, '');
     await rejects(cluster.settled(new CmanClient(await cluster.program(2).connect('cman')).reload()));
     await cluster.run(3000);
     expect(running.size).to.equal(1);

@@ -37,7 +37,10 @@ export async function showHistory(options: JsonOption, context: CommandContext, 
     headOf(change) + (nextOf(change) ? io.style.dim(`  (reversed by the next ${nextOf(change)})`) : ''),
     ...change.lines.map((line) => `    ${printable(line)}`),
   ];
-  const data = changes.map((change) => ({ ...change, next: nextOf(change) }));
+  const data = changes.map((change) => {
+    const { id, subject, version, kind, of, timeMs, author, lines } = change;
+    return { id, subject, version, kind, of, timeMs, author, lines, next: nextOf(change) };
+  });
   show(io, options, data, () => changes.flatMap(linesOf).join('\n') || 'no changes');
 }
 

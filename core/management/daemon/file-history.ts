@@ -17,7 +17,7 @@ interface Entry extends PastChange {
   readonly text?: string | undefined;
 }
 
-/** What the node that was asked knows of a change. It travels with the change, as JSON. */
+/** The part of an entry that only the node that was asked knows. It travels with the change, as JSON. */
 export type Origin = Pick<PastChange, 'author' | 'timeMs' | 'of'>;
 
 /** A file, and its `config_version`. */
@@ -59,7 +59,7 @@ export class FileHistory {
   }
 
   get changes(): PastChange[] {
-    return this.entries.map(({ text: _text, ...change }) => change);
+    return this.entries.map(withoutText);
   }
 
   /** The id of the last change of the settings that has not been undone. */
@@ -121,6 +121,12 @@ export class FileHistory {
     const tooOld = entries.findLastIndex(({ text = '' }) => (size += text.length) > MAX_TEXT_BYTES);
     return new FileHistory(entries.slice(tooOld + 1).slice(-MAX_CHANGES), this.describe);
   }
+}
+
+function withoutText(entry: Entry): PastChange {
+  const change = { ...entry };
+  delete change.text;
+  return change;
 }
 
 function textOf({ text }: Entry): Buffer | undefined {

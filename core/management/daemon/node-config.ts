@@ -52,7 +52,7 @@ export interface NodeConfigDependencies {
   load(source: ConfigSource): Promise<LoadedConfig>;
   /** Rejects if a reload to this configuration would. */
   checkReload(next: ClusterConfig): Promise<void>;
-  /** What this configuration would stop or discard. */
+  /** The work and data that this configuration would end. */
   lossesOf(next: ClusterConfig, text: string, absent: readonly string[]): string[];
   /** Why the ring must carry no secret, code or command. */
   exposure(): string | undefined;

@@ -23,7 +23,7 @@ export const changes: ChangeSource = {
       async (amf) => {
         const { all, doubt } = await changesOf(amf);
         if (all.length === 0) return { changes: beginningOf(await amf.tree()), doubt };
-        return { changes: all.map(withoutPatch).map(({ trial: _trial, ...change }) => change), doubt };
+        return { changes: all.map(withoutPatch), doubt };
       },
     ),
   reverse({ id }, given, context) {

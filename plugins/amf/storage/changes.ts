@@ -50,7 +50,9 @@ export function withChange(
   return all.map((one, at) => (at > last ? one : withoutPatch(one)));
 }
 
-export function withoutPatch({ patch: _patch, ...change }: StoredChange): StoredChange {
+export function withoutPatch(stored: StoredChange): StoredChange {
+  const change = { ...stored };
+  delete change.patch;
   return change;
 }
 
