@@ -154,6 +154,7 @@ describe('SimulatedCluster.fromConfiguration', () => {
       const active = new Set<number>();
       const app = {
         nodes: ['n1', 'n2'],
+        fencing: false,
         components: { address: { agent: 'ocf:heartbeat:IPaddr2', parameters: { ip: '192.0.2.9' } } },
       };
       for (const node of cluster.nodeIds) {
