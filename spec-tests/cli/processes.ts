@@ -72,7 +72,7 @@ export interface Settings {
   readonly nodes?: number;
   /** More lines of the logging section. */
   readonly logging?: readonly string[];
-  /** The system section; missing: a state directory and no real-time priority. */
+  /** The system section, which gets a state directory unless it has one; missing: no real-time priority. */
   readonly system?: readonly string[];
   /** Lines of the quorum section; missing: there is none. */
   readonly quorum?: readonly string[];
@@ -124,8 +124,9 @@ export class TestCluster {
 
   /** Writes the configuration of a node, with more lines of the totem section. */
   configure(id: number, totem: readonly string[] = []): void {
-    const { system = [`state_dir: ${this.stateDirectory(id)}`, 'sched_rr: no', 'rehearsal: no'], logging = [] } =
-      this.settings;
+    const { system = ['sched_rr: no', 'rehearsal: no'], logging = [] } = this.settings;
+    // The default one is the machine's.
+    const state = system.some((line) => line.startsWith('state_dir:')) ? [] : [`state_dir: ${this.stateDirectory(id)}`];
     const nodes = Array.from({ length: this.count }, (_, i) => i + 1).map((node) =>
       section('node', [`ring0_addr: 127.0.0.${node}`, `name: n${node}`, `nodeid: ${node}`]),
     );
@@ -142,7 +143,7 @@ export class TestCluster {
       ]),
       section('nodelist', nodes),
       section('logging', ['to_stderr: yes', 'to_syslog: no', 'timestamp: off', ...logging]),
-      section('system', system),
+      section('system', [...state, ...system]),
       ...(this.settings.quorum === undefined ? [] : [section('quorum', this.settings.quorum)]),
       ...(this.settings.services ?? []).map((name) => section('service', [`name: ${name}`])),
     ].join('\n');
