@@ -82,22 +82,18 @@ export async function runAuthority(seed: number, onlyLiveness = false): Promise<
 /** Each episode begins on a healthy cluster. */
 class Faults {
   private readonly takeoverMs: number;
-  /** `two_node` relies on fencing, so a node that is out of reach is off. */
-  private readonly onlyCrashes: boolean;
   private readonly hasFfsplit: boolean;
 
   constructor(
     private readonly cluster: RuleCluster,
     private readonly random: Random,
-    { device, quorum }: RuleClusterOptions,
+    { device }: RuleClusterOptions,
   ) {
     this.takeoverMs = device === 'disk' ? DISK_TAKEOVER_MS : TAKEOVER_MS;
     this.hasFfsplit = device === 'ffsplit';
-    this.onlyCrashes = quorum?.['two_node'] === 1;
   }
 
   draw(): (() => Promise<void>)[] {
-    if (this.onlyCrashes) return [this.anyFaults, this.anyFaults];
     const all = [this.activeSideIsCutOff, this.voteChangesSides, this.nodesChangeSides, this.staleNodeReturns];
     return [
       ...this.random.shuffled([...all, this.droppedDiskReturns]).slice(0, EPISODES),
@@ -182,7 +178,7 @@ class Faults {
   }
 
   private async anyFaults(): Promise<void> {
-    const { cluster, random, onlyCrashes } = this;
+    const { cluster, random } = this;
     const { nodeIds, simulated } = cluster;
     const some = (): number[] => nodeIds.filter(() => random.chance(0.4));
     for (let step = 0; step < STEPS; step++) {
@@ -203,7 +199,7 @@ class Faults {
         () => cluster.pause(node),
         () => cluster.restartDevice(node),
       ];
-      await random.pick(onlyCrashes ? ofNodes : [...ofNodes, ...ofNetwork])();
+      await random.pick([...ofNodes, ...ofNetwork])();
       await this.wait(random.chance(0.5) ? random.logUniform(5, 3000) : random.uniform(2000, this.takeoverMs));
       if (random.chance(0.5)) cluster.resume();
     }

@@ -26,8 +26,6 @@ class ReplicaRun extends ClusterRun {
   private readonly rules: RuleCluster;
   private readonly rig: Deployer;
   private readonly random: Random;
-  /** `two_node` relies on fencing, so a node that is out of reach is off. */
-  private readonly onlyCrashes: boolean;
   private readonly counts = new Map<string, number>();
   private readonly garbage = new Garbage();
   private version = 1;
@@ -38,7 +36,6 @@ class ReplicaRun extends ClusterRun {
     super();
     const options = configurationOf(seed);
     this.random = new Random(seed, 'replica');
-    this.onlyCrashes = options.quorum?.['two_node'] === 1;
     const rig = (this.rig = new Deployer(() => this.cluster, seed));
     this.rules = new RuleCluster({
       ...options,
@@ -164,7 +161,7 @@ class ReplicaRun extends ClusterRun {
   private async loseOne(): Promise<number[]> {
     const { rules, random, nodeIds } = this;
     const node = random.pick(nodeIds);
-    const kind = random.pick(['crash', 'crash', 'stop', ...(this.onlyCrashes ? [] : ['partition', 'partition'])]);
+    const kind = random.pick(['crash', 'crash', 'stop', 'partition', 'partition']);
     if (kind === 'crash') rules.crash(node);
     else if (kind === 'stop') await rules.shutDown(node);
     else rules.split([node], [node]);

@@ -10,7 +10,7 @@ const KINDS: readonly Kind[] = [
   { sizes: [3, 5], quorum: {} },
   { sizes: [4] },
   { sizes: [2, 4], quorum: { auto_tie_breaker: 1 }, isUnanimous: true },
-  { sizes: [2], quorum: { two_node: 1, wait_for_all: 0 }, votes: 'unequal', onlyCrashes: true, isUnanimous: true },
+  { sizes: [2], quorum: { two_node: 1, wait_for_all: 0 }, votes: 'unequal', isUnanimous: true },
   { sizes: [2, 3, 4], quorum: {}, votes: 'weighted' },
 ];
 const STEPS = ['FORWARD', 'APPEND', 'TAKE', 'STORED', 'COMMITTED', 'QUESTION', 'ANSWER', 'LEAD'] as const;

@@ -17,8 +17,6 @@ export interface Kind {
   readonly sizes: readonly number[];
   readonly quorum?: Readonly<Record<string, number>>;
   readonly votes?: 'weighted' | 'changing' | 'unlisted' | 'unequal';
-  /** Quorum itself is not exclusive under partitions or pauses: it relies on fencing. */
-  readonly onlyCrashes?: boolean;
   readonly isUnanimous?: boolean;
   /** The run ends with a snapshot of many parts. */
   readonly hasLargeState?: boolean;
@@ -31,7 +29,7 @@ const KINDS: readonly Kind[] = [
   { sizes: [2, 4], quorum: { auto_tie_breaker: 1 }, isUnanimous: true },
   { sizes: [1, 2, 3, 4], quorum: {}, votes: 'weighted' },
   { sizes: [3] },
-  { sizes: [2], quorum: { two_node: 1, wait_for_all: 0 }, onlyCrashes: true, isUnanimous: true },
+  { sizes: [2], quorum: { two_node: 1, wait_for_all: 0 }, isUnanimous: true },
   { sizes: [3], quorum: { expected_votes: 3 }, votes: 'unlisted' },
 ];
 
@@ -198,12 +196,11 @@ export class DurableRun extends ClusterRun {
     const { cluster, random, nodeIds, kind } = this;
     const fault = random.below(20);
     if (kind.votes === 'changing' && random.chance(0.3)) this.changeVotes();
-    if (fault < 7 && !kind.onlyCrashes) this.part(nodeIds.filter(() => random.chance(0.5)));
+    if (fault < 7) this.part(nodeIds.filter(() => random.chance(0.5)));
     else if (fault < 10) this.crash(node);
     else if (fault < 12) for (const other of nodeIds) this.crash(other);
     else if (fault < 15) cluster.disk(node).trouble = random.pick(DISK_TROUBLES);
     else if (fault < 18) this.loseDisk(node);
-    else if (kind.onlyCrashes) this.crash(node);
     else if (fault === 18) cluster.lose(random.logUniform(0.01, 0.3));
     else if (this.running.has(node)) {
       this.paused.add(node);
