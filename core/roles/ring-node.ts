@@ -1,5 +1,7 @@
 import { discoversNodes } from '../config/nodes.js';
 import { clusterMapServices } from '../cluster-map/daemon/services.js';
+import { mayChangeVoters } from '../config/validation/pair.js';
+import { voterRecordPlugin } from '../replication/durable/voter-record.js';
 import { coordinationServices } from '../coordination/daemon/services.js';
 import { httpApiPart } from '../coordination/daemon/http/part.js';
 import { deploymentPart } from '../coordination/daemon/deployment/part.js';
@@ -134,7 +136,7 @@ export function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Pa
       wdPlugin(),
       evsPlugin(),
       tuningPlugin(() => daemon.node, undefined, daemon.find(recordedVersionKey) ?? packageVersion()),
-      ...coordinating,
+      ...(coordinating.length === 0 && mayChangeVoters(daemon.config) ? [voterRecordPlugin] : coordinating),
       ...clusterMapServices(daemon, coordinating.length > 0),
     ],
     configChanged: (config) => {

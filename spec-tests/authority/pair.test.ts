@@ -130,6 +130,17 @@ describe('the authority', () => {
     });
   }
 
+  it('follows the same rule without the coordination service', async () => {
+    cluster = await WatchedCluster.form(fileOf(2, TWO_NODE, 'system {\ncoordination: no\n}\n'));
+    cluster.simulated.partition([1], [2]);
+    await cluster.run(FAILOVER_MS);
+    expect(cluster.deciding).to.deep.equal([1]);
+    await cluster.heal();
+    cluster.simulated.crash(1);
+    await cluster.run(1000);
+    expect(cluster.deciding).to.deep.equal([2]);
+  });
+
   it('issues no revision twice when the operator gives up a node that has gone on alone', async () => {
     await form(fileOf(2));
     const revisionOn = async (node: number): Promise<number> => {

@@ -77,7 +77,8 @@ export const OTHER_DIRECTIVES = tableOf([
     },
     two_node: {
       ...flag,
-      meaning: 'A two-node cluster stays quorate with one node. Requires fencing, and enables `wait_for_all`.',
+      meaning:
+        'A two-node cluster stays quorate with one node. Enables `wait_for_all`. See docs/reference/cluster/quorum-rules.md.',
     },
     wait_for_all: {
       ...flag,

@@ -1,5 +1,8 @@
 import type { PluginContext, QuorumView } from '../plugin.js';
 
+/** @internal The service that stores the voters on a node without the coordination service. */
+export const VOTER_RECORD = 'authority';
+
 /**
  * Whether this node may act. The rule: **its ring has a majority of the voters, or half of them and proof that the other half does not
  * act.** It holds with any quorum provider, and with none. The provider's flag alone does not show that: two rings can have it.

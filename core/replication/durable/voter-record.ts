@@ -1,0 +1,29 @@
+import { SHARED_SERVICE_ID } from '../../base/service-table.js';
+import { VOTER_RECORD } from '../../host/authority/authority.js';
+import { definePlugin, type PluginContext } from '../../host/plugin.js';
+import { DurableEngine } from './durable-engine.js';
+
+const SERVICE = { id: SHARED_SERVICE_ID, name: VOTER_RECORD };
+
+class VoterRecord extends DurableEngine<object> {
+  constructor(context: PluginContext) {
+    super(context, SERVICE, {});
+  }
+
+  protected snapshot(): Uint8Array[] {
+    return [];
+  }
+
+  protected restore(): object {
+    return {};
+  }
+}
+
+/** A durable service without data. Its epochs record the voters for the authority of a node that has no coordination service. */
+export const voterRecordPlugin = definePlugin({
+  name: SERVICE.name,
+  version: '1.0.0',
+  sdk: 1,
+  service: SERVICE,
+  create: (context) => new VoterRecord(context),
+});
