@@ -47,7 +47,7 @@ describe('interop: half of a two_node pair', function () {
     await eventually('a write on the lower id', () => writes(first));
     await first.kill();
     expect(await writes(second)).to.equal(false);
-    const output = second.exec(process.execPath, CHORALE, '--socket', second.socket, 'fence', 'ack', 'n1');
+    const output = second.exec(process.execPath, CHORALE, 'fence', 'ack', 'n1');
     expect(output).to.include('n1 counts as fenced');
     await eventually('the failover', () => writes(second));
   });
