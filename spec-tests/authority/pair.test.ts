@@ -141,6 +141,19 @@ describe('the authority', () => {
     expect(cluster.deciding).to.deep.equal([2]);
   });
 
+  it('does not fall back on the quorum flag where the coordination service has failed', async () => {
+    await form(fileOf(2, TWO_NODE));
+    const { simulated } = cluster;
+    const fail = (): never => {
+      throw new Error('a bug');
+    };
+    simulated.node(2).host.service('coordination')!.runCallback('a test', fail);
+    await cluster.run(3000);
+    simulated.partition([1], [2]);
+    await cluster.run(FAILOVER_MS);
+    expect(cluster.deciding).to.deep.equal([1]);
+  });
+
   it('issues no revision twice when the operator gives up a node that has gone on alone', async () => {
     await form(fileOf(2));
     const revisionOn = async (node: number): Promise<number> => {

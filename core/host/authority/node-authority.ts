@@ -18,6 +18,8 @@ export interface AuthoritySources extends AbsenceSources, Pick<PacemakerSources,
   readonly provider: QuorumView;
   /** The running replica whose epochs record the voters. */
   epochs(): Durability | undefined;
+  /** Its service has failed on this node, and may go on elsewhere. */
+  haveEpochsFailed(): boolean;
 }
 
 /** The one `Authority` of a node. README.md has the rule and its reasons. */
@@ -186,7 +188,8 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
     const { members, majority } = this;
     this.isUnopposed =
       voters.length === 1 && voters[0] === this.sources.nodeId && rules.expectedVotes <= rules.ownVotes;
-    const hasMajority = rules.lacksProvider ? isMajority(members, voters) : this.provider.quorate;
+    const countsNodes = rules.lacksProvider || (rules.disjoint && this.sources.haveEpochsFailed());
+    const hasMajority = this.provider.quorate && (!countsNodes || isMajority(members, voters));
     const others = rules.votes.size === 0 && rules.expectedVotes > members.length ? [...voters, UNLISTED] : voters;
     if (!hasMajority) majority.majorityLost();
     else if (this.isSynchronized) majority.majorityFound(members, others);

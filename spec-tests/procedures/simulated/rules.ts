@@ -64,7 +64,13 @@ export const RULES: readonly Rule[] = [
     lines: () => device('lms'),
     minorityServes: (staying, listed, haveFailed) => !haveFailed || isLowerHalf(staying, listed),
   },
-  { name: 'no provider', sizes: ALL, provider: 'none' },
+  {
+    name: 'no provider',
+    sizes: ALL,
+    provider: 'none',
+    minorityServes: (staying, listed, haveFailed) =>
+      listed.length === 2 && (!haveFailed || isLowerHalf(staying, listed)),
+  },
   { name: 'cman', sizes: ALL, provider: 'cman' },
   {
     name: 'a quorum disk',

@@ -35,8 +35,7 @@ export class ApplicationWorkload extends Workload<ProcedureCluster> {
     const { uptime } = this.outages;
     if (active.length > 0) this.activeAt = uptime;
     if (uptime - this.activeAt > MAX_DELAY_MS) cluster.violate(Property.ACTIVE, 'no component is active');
-    // Without a provider, a node that starts is quorate alone.
-    if (active.length > 1 && cluster.setting.rule.provider !== 'none')
+    if (active.length > 1)
       cluster.violate(Property.ONE_ACTIVE, `nodes ${active.map(({ id }) => id).join(' and ')} are active`);
     const drained = active.find(({ isDrained }) => isDrained);
     if (drained !== undefined) cluster.violate(Property.DRAINED, `the component on node ${drained.id} is active`);

@@ -71,8 +71,8 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
     breaks: 'a stopping voter always hands over',
     fault: 'two voters that stop rely on each other',
     file: 'core/replication/durable/replica-departures.ts',
-    find: 'voters?.tieRule === TieRule.fencing && voters.nodes.length > 1;',
-    replace: 'voters !== undefined && voters.nodes.length > 2;',
+    find: 'return isUnanimous && ',
+    replace: 'return isUnanimous && !(voters?.nodes.length > 2) && ',
     properties: [Property.COMPLETES],
   },
   {
