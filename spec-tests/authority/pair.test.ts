@@ -148,6 +148,8 @@ describe('the authority', () => {
       throw new Error('a bug');
     };
     simulated.node(2).host.service('coordination')!.runCallback('a test', fail);
+    // The simulator would end the run at this bug.
+    Reflect.set(simulated, 'firstProblem', undefined);
     await cluster.run(3000);
     simulated.partition([1], [2]);
     await cluster.run(FAILOVER_MS);

@@ -1,11 +1,12 @@
 // @slow
 // @minutes 2
+import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { connect } from 'chorale';
-import { CHORALE } from '../cli/processes.js';
 import { eventually } from '../support/wait.js';
 import { Lab, needsLab, type Daemon } from './lab.js';
 import { Pacemaker } from './pacemaker.js';
+
+const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
 
 describe('interop: half of a two_node pair', function () {
   this.timeout(240_000);
@@ -28,12 +29,9 @@ describe('interop: half of a two_node pair', function () {
     await lab.close();
   });
 
-  async function writes({ socket }: Daemon): Promise<boolean> {
-    const client = await connect({ path: socket, timeoutMs: 2000 }).catch(() => undefined);
-    const written = client?.map.set('color', 'red').finally(() => client.close());
-    return (await written?.catch(() => undefined)) !== undefined;
-  }
-
+  const chorale = (daemon: Daemon, ...words: string[]): string => daemon.exec(process.execPath, CHORALE, ...words);
+  const writes = (daemon: Daemon): boolean =>
+    chorale(daemon, 'map', 'set', 'color', 'red', '--timeout', '3').includes('color is set');
   const waits = (daemon: Daemon, cause: RegExp): Promise<string> => daemon.output.find(cause, 0, daemon.name);
 
   it('goes on when the daemon of the lower id is killed', async () => {
@@ -46,8 +44,8 @@ describe('interop: half of a two_node pair', function () {
     await waits(second, /waiting for node 1, which may have gone on alone/);
     await eventually('a write on the lower id', () => writes(first));
     await first.kill();
-    expect(await writes(second)).to.equal(false);
-    const output = second.exec(process.execPath, CHORALE, 'fence', 'ack', 'n1');
+    expect(writes(second)).to.equal(false);
+    const output = chorale(second, 'fence', 'ack', 'n1');
     expect(output).to.include('n1 counts as fenced');
     await eventually('the failover', () => writes(second));
   });
@@ -59,7 +57,7 @@ describe('interop: half of a two_node pair', function () {
     await waits(first, /waiting for node 2 to be fenced/);
     await waits(second, /waiting for node 1 to be fenced/);
     await pacemaker.controller(2);
-    expect([await writes(first), await writes(second)]).to.deep.equal([false, false]);
+    expect([writes(first), writes(second)]).to.deep.equal([false, false]);
     await pacemaker.reset(1);
     await first.kill();
     await pacemaker.run(2, 'stonith_admin', '--confirm', 'n1');

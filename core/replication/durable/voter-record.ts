@@ -14,8 +14,16 @@ class VoterRecord extends DurableEngine<object> {
     return [];
   }
 
-  protected restore(): object {
+  protected stage(): object {
     return {};
+  }
+
+  protected load(): void {
+    // A snapshot has no records.
+  }
+
+  protected ownersGone(): void {
+    // It has no clients.
   }
 }
 
