@@ -15,7 +15,7 @@ export const WORKLOADS = defineConditions({
     text: '{subject} may still run on {nodes}: {cause}; {remedy}',
     notes:
       'It takes the place of `workload-down` while a [lost node](failover/applications.md#nodes-and-fencing) may have the work. ' +
-      'Switch that node off before you run `chorale fence ack`.',
+      'Switch that node off before you acknowledge its loss.',
   },
 });
 

@@ -1,4 +1,3 @@
-import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +8,7 @@ import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { recordDiskOf } from '../../core/daemon/capabilities/record-disks.js';
 import type { CapabilityUser } from '../../core/host/capabilities.js';
 import { RecordDirectory } from '../../core/platform/record-directory.js';
+import { execFileSync, spawnSync } from '../support/commands.js';
 import { FakeClock } from '../support/fake-clock.js';
 import { eventually } from '../support/wait.js';
 
