@@ -1,9 +1,9 @@
 import type { Activation, Timer } from 'chorale/sdk/engine';
-import type { Group } from './model/entities.js';
+import type { Cluster, Group } from './model/entities.js';
 import { reliesOnGuards } from './model/fencing.js';
 import type { Replica } from './replica.js';
 
-const POLL_MS = 500;
+const POLL_MS = 100;
 
 interface Loss {
   readonly host: string;
@@ -67,7 +67,10 @@ export class RecentLosses {
   /** The leases of later losses must not delay the SGs of these. */
   private review(): void {
     const { permission, state } = this.replica;
-    if (!permission.mayTakeOver(state().model?.cluster.takeoverDelay)) return this.timer.start(POLL_MS);
+    const hasEnded = (cluster?: Cluster): boolean =>
+      permission.mayTakeOver() &&
+      (!cluster?.groups.some(reliesOnGuards) || permission.mayTakeOver(cluster.takeoverDelay));
+    if (!hasEnded(state().model?.cluster)) return this.timer.start(POLL_MS);
     this.isUninformed = false;
     for (const loss of this.losses.values()) loss.groups = new Set();
   }

@@ -199,6 +199,17 @@ describe('AMF without the fence service: a lost node', function () {
     await failover();
   });
 
+  it('makes nobody wait for its lease after a planned stop', async () => {
+    await start(PROGRAM);
+    void cluster.daemon(1).stop();
+    expect(await failover()).to.be.below(1000);
+    await cluster.formed(2, 3);
+    const [owner] = copies() as [number];
+    cluster.machine(owner).processes[0]!.exit(1);
+    await watch(2000);
+    expect(copies()).to.have.length(1);
+  });
+
   it('keeps nothing after a planned stop, even if the others then restart', async () => {
     await start(AGENT);
     const stopped = cluster.daemon(1).stop();
