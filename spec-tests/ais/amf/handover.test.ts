@@ -97,7 +97,8 @@ describe('AMF: planned stops and drains', function () {
     const { host } = at.cluster.node(1);
     await at.cluster.settled(host.prepareUnload('amf'));
     host.restart('amf');
-    expect(await events(/up|down/)).to.deep.equal(MOVED);
+    // Node 1 may be back before the database can start.
+    expect((await events(/up|down/)).join()).to.match(/^db down 1,disk down 1,disk up 2,db up [12]$/);
   });
 
   it('a loss of quorum does not wait for the handover', async () => {
