@@ -11,6 +11,6 @@ export const QUEUES = defineConditions({
     text: 'a job has been waiting for a worker or failing for {time}: see "chorale queue list"',
     notes:
       'It begins five minutes after a [job](client/queues.md) became ready, unless the job is in its first attempt. ' +
-      'A node that restarts counts that time anew.',
+      'A node that restarts begins to count again.',
   },
 });

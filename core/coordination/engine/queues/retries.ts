@@ -9,7 +9,7 @@ export interface Retry {
 }
 
 /**
- * What follows a failed attempt.
+ * The consequence of a failed attempt.
  *
  * A job with `DEFAULT_ATTEMPTS` counts the workers that it has lost in a row by lowering that number. A member without the rule
  * `endlessJobs` keeps it, whereas it would drop a further field, and then have a different state.
