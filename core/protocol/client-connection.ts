@@ -115,8 +115,8 @@ export class ClientConnection implements ServiceConnection {
   /** @internal */
   sent(): Promise<void> | undefined {
     if (this.waiting.length === 0 && this.wire?.isHolding !== true) return undefined;
-    const sender = { ...deferred<void>(), until: this.dequeued + this.waiting.length };
-    this.senders.push(sender);
+    const sender: Deferred<void> = deferred();
+    this.senders.push({ ...sender, until: this.dequeued + this.waiting.length });
     return sender.promise;
   }
 
