@@ -46,6 +46,8 @@ describe('chorale backup and chorale restore', () => {
     await second.formed();
     await using other = await open(second, 2);
     expect((await other.map.get('color')).value).to.equal('red');
-    expect((await other.queue('jobs').take().next()).value?.data).to.equal('paint');
+    const job = (await other.queue('jobs').take().next()).value;
+    await job?.done();
+    expect(job?.data).to.equal('paint');
   });
 });
