@@ -1,5 +1,4 @@
 import type { ConditionDefinition } from '../../core/base/conditions.js';
-import { CLUSTER_MAP } from '../../core/cluster-map/engine/conditions.js';
 import { DEFINED } from '../../core/coordination/defined/conditions.js';
 import { QUEUES } from '../../core/coordination/engine/queues/conditions.js';
 import { MANAGEMENT } from '../../core/management/engine/conditions.js';
@@ -21,7 +20,7 @@ export const SECTIONS: Readonly<Record<string, readonly Table[]>> = {
   'Quorum and membership': [MEMBERSHIP],
   Maintenance: [MAINTENANCE_CONDITIONS],
   'This node': [NODE, MANAGEMENT, CPG],
-  'Replicated and durable state': [REPLICATION, CLUSTER_MAP],
+  'Replicated and durable state': [REPLICATION],
   AMF: [AMF],
   'Defined services': [DEFINED],
   'Work queues': [QUEUES],

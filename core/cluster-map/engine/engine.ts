@@ -12,8 +12,8 @@ import type { DurableKeys, DurableListener } from '../../coordination/engine/map
 import type { CmapChange } from '../../coordination/protocol/map.proto.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import { ClusterMapImport, type ImportDependencies } from '../../migrations/files/cluster-map-import.js';
+import { REPLICATION } from '../../replication/conditions.js';
 import { ELECTING, NO_QUORUM, type Availability } from '../../replication/durable/availability.js';
-import { CLUSTER_MAP } from './conditions.js';
 import { DurableWrites } from './durable-writes.js';
 import { markCurrent, PublishedKeys } from './published-keys.js';
 
@@ -118,7 +118,9 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   get conditions(): Condition[] {
     const isStuck = this.dependencies.quorum.quorate && !this.isStarting && this.availability.state === 'unavailable';
     const key = isStuck ? this.migration.pendingKey : undefined;
-    return key === undefined ? [] : [CLUSTER_MAP.raise('cluster-map-not-durable', { key })];
+    if (key === undefined) return [];
+    const cause = `stored cmap keys such as ${key} cannot be read until they are in the durable map; ${this.availability.text}`;
+    return [REPLICATION.raise('durable-unavailable', { name: this.name, cause })];
   }
 
   owns(key: string): boolean {
