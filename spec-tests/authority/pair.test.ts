@@ -156,6 +156,12 @@ describe('the authority', () => {
     expect(cluster.deciding).to.deep.equal([1]);
   });
 
+  it('passes to the node with fewer votes', async () => {
+    await form(fileOf(2, TWO_NODE).replace('nodeid: 1', 'nodeid: 1\nquorum_votes: 2'));
+    cluster.simulated.crash(1);
+    await expectOnly(2);
+  });
+
   it('issues no revision twice when the operator gives up a node that has gone on alone', async () => {
     await form(fileOf(2));
     const revisionOn = async (node: number): Promise<number> => {
