@@ -64,6 +64,8 @@ try {
   writeFileSync(file('samples.json'), JSON.stringify({ daemons, embedded }));
   const contents = ['state-1', 'state-2', 'backup', 'embedded', 'samples.json'];
   execFileSync('tar', ['-czf', resolve(archive), '--exclude=fdata*', '-C', cluster.directory, ...contents]);
+  // Each sample leaves a job unfinished.
+  await Promise.all([client, second].map((one) => one.close({ graceMs: 0 })));
 } finally {
   await cluster.close();
 }
