@@ -199,6 +199,9 @@ const pluginClientsAndCommands = [
 
 /** The files of core/ that may name AMF, cman, the quorum disk, the fence service or rgmanager, by reason. */
 const mayNamePlugins = [
+  // The daemon itself takes `chorale fence ack`.
+  'core/base/pair-caveat.ts',
+  'core/replication/durable/election.ts',
   // Some convert the files of the bundled plugins.
   'core/migrations/files/**',
   // The demo configures an application, as an operator would.

@@ -138,7 +138,7 @@ export function createInstance(
       log,
       ring,
       settings: request.settings ?? {},
-      // The bundled plugins ask the authority themselves, unless they behave like those of Corosync and cman.
+      // The bundled plugins ask the authority themselves, unless they keep the behaviour of their originals.
       quorum: isThirdParty ? node.authority.asQuorum() : authority.provider,
       authority,
       cluster: clusterOf(node, user, isThirdParty ? authority : undefined),
