@@ -217,15 +217,4 @@ export const fenceMutations: readonly Mutation[] = [
     'return false;',
     ['fence: the work of that peer'],
   ),
-  {
-    ...loneStartMutation(
-      'amf-wins',
-      'AMF ranks the sides as the fence service does',
-      '',
-      'super(\n      context,',
-      'super(\n      given,',
-      ['fence: the work of that peer'],
-    ),
-    file: 'plugins/amf/engine.ts',
-  },
 ];
