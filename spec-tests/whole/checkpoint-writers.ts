@@ -21,8 +21,6 @@ export class CheckpointWriters extends Workload {
   holder: WorkloadNode | undefined;
   writtenAt = -1;
   private terms = 0;
-  /** The last term that began with an empty checkpoint. After restarts, a merge rightly prefers the content from before it. */
-  private createdInTerm = 0;
 
   begin(daemon: WorkloadNode, program: SimulatedProgram): void {
     void this.repeat(daemon, INTERVAL_MS, async () => {
@@ -44,10 +42,7 @@ export class CheckpointWriters extends Workload {
     this.holder = daemon;
     cluster.note(`n${daemon.id} holds the checkpoint's lock in term ${term}`);
     // An earlier holder has usually created it. After any other error, the next call fails too.
-    await checkpoint.sectionCreate({ sectionId: 'term' }, `${term}`).then(
-      () => (this.createdInTerm = term),
-      () => undefined,
-    );
+    await checkpoint.sectionCreate({ sectionId: 'term' }, `${term}`).catch(() => undefined);
     for (;;) {
       const current = this.terms;
       await checkpoint.sectionOverwrite('term', `${term}`);
@@ -55,8 +50,7 @@ export class CheckpointWriters extends Workload {
       this.writtenAt = cluster.now;
       await cluster.sleep(INTERVAL_MS - (cluster.now % INTERVAL_MS));
       const found = Number(new TextDecoder().decode((await checkpoint.read([{ sectionId: 'term' }]))[0]));
-      if (found < term && found >= this.createdInTerm)
-        cluster.violate(Property.NO_STALE_WRITE, `n${daemon.id} reads ${found} in term ${term}`);
+      if (found < term) cluster.violate(Property.NO_STALE_WRITE, `n${daemon.id} reads ${found} in term ${term}`);
     }
   }
 }

@@ -32,11 +32,6 @@ export class Clients implements WorkloadCluster {
     this.memory.hasBallast = world.setting.seed % 4 < 2;
     this.ordered = new OrderedClients(this, outages);
     this.writers = new CheckpointWriters(this, outages);
-    // A minority can create the state while a restarted node is cut off. That node cannot get it if it then has quorum alone.
-    this.memory.isOutOfReach = ({ node }) => {
-      const { holders } = this.memory;
-      return 2 * holders.length <= world.hosts.length && !holders.some(({ id }) => node.members.includes(id));
-    };
     this.effects = new Effects(world);
     this.lasting = new LastingPrograms(world);
     const timer = world.clock.timer(() => {
@@ -69,17 +64,13 @@ export class Clients implements WorkloadCluster {
 
   /** Starts the programs of a host whose daemon has started. All but the lasting ones end with it. */
   async begin(host: Host, ended: Promise<void>): Promise<void> {
-    const { cluster, hosts } = this.world;
+    const { cluster } = this.world;
     const daemon = viewOf(host);
     const program = cluster.program(host.id);
     this.clients.set(daemon, undefined);
     void ended.then(() => {
       this.clients.delete(daemon);
       program.kill();
-      // After a graceful stop, the host still lists the daemon at this moment.
-      const holders = this.memory.holders.filter((holder) => holder !== daemon);
-      // State in memory may be lost if restarted nodes can have quorum on their own.
-      if (2 * holders.length <= hosts.length) this.memory.excuseLoss();
     });
     const client = await connect(program, { timeoutMs: Infinity }).catch(() => undefined);
     if (client === undefined || !daemon.isRunning) return;
@@ -91,15 +82,33 @@ export class Clients implements WorkloadCluster {
     this.lasting.begin(host);
   }
 
-  /** The programs that have not been served since that time. */
-  unserved(since: number): string[] {
-    const { durable, memory, ordered, writers } = this;
-    return [
-      ...this.daemons.flatMap((daemon) => [
+  holdsMemory({ id }: Host): boolean {
+    return this.memory.holders.some((holder) => holder.id === id);
+  }
+
+  /** The host crashes, or loses its disk or its fabric port. State in memory may be lost only if no other host has all of it. */
+  hostLost({ id }: Host): void {
+    if (this.memory.holders.every((holder) => holder.id === id)) this.memory.excuseLoss();
+  }
+
+  /** The programs on these hosts that have not been served since that time. */
+  unservedOn(hosts: readonly Host[], since: number): string[] {
+    const { durable, memory, ordered } = this;
+    return this.daemons
+      .filter((daemon) => hosts.some(({ id }) => id === daemon.id))
+      .flatMap((daemon) => [
         !durable.hasServed(daemon, since) && `the map on n${daemon.id}`,
         !memory.hasServed(daemon, since) && `the checkpoint and the queue on n${daemon.id}`,
         (ordered.servedAt.get(daemon) ?? -1) < since && `the deployed service on n${daemon.id}`,
-      ]),
+      ])
+      .flatMap((text) => text || []);
+  }
+
+  /** The same for all hosts, with the work that any of them may do. */
+  unserved(since: number): string[] {
+    const { durable, writers } = this;
+    return [
+      ...this.unservedOn(this.world.hosts, since),
       !this.effects.hasCompletedAllBefore(since) && 'the results of effects',
       durable.holder === undefined && 'the leader',
       writers.writtenAt < since && "the checkpoint's lock",

@@ -1,28 +1,87 @@
 import type { ClusterElement } from 'chorale/sdk';
+import { simulatedAddress } from '../../core/sim/core-services.js';
 import { DEVICE_TIMEOUT_MS } from '../authority/quorum-device.js';
 import { documentOf, ringParametersOf } from '../fence/search/configuration.js';
-import type { Setting } from '../fence/search/history.js';
+import { type Setting, nodesOf } from '../fence/search/history.js';
 import { initFile } from './files.js';
 
 const DEVICE = `device {\nmodel: net\nvotes: 1\ntimeout: ${DEVICE_TIMEOUT_MS}\nsync_timeout: ${3 * DEVICE_TIMEOUT_MS}
 net {\nhost: 10.0.0.100\nalgorithm: ffsplit\n}\n}`;
 
-/** AMF runs with the file of `chorale init`, and the resource manager with a cluster.conf. */
+const SA_FORUM = ['chorale/ckpt', 'chorale/lck', 'chorale/msg'];
+const RULES: Record<FileKind, readonly Setting['rule'][]> = {
+  init: ['majority', 'ffsplit'],
+  pcs: ['majority', 'two_node', 'ffsplit'],
+  cman: ['majority', 'cman_pair'],
+  openais: ['majority', 'no_provider'],
+};
+
+export type FileKind = NonNullable<Setting['file']>;
+
+export function kindOf({ file, manager }: Setting): FileKind {
+  return file ?? (manager === 'amf' ? 'init' : 'cman');
+}
+
+/** An openais.conf lists no nodes, so the simulator takes those from pcs's file, and each host then gets `openaisConfOf`. */
 export function fileOf(setting: Setting): string {
-  const { rule, manager } = setting;
-  if (rule !== 'majority' && (rule !== 'ffsplit' || manager !== 'amf'))
-    throw new Error('"whole" takes the rule "majority", or "ffsplit" with AMF');
-  return manager === 'amf' ? corosyncConfOf(setting) : clusterConfOf(setting);
+  const kind = kindOf(setting);
+  if (!RULES[kind].includes(setting.rule)) throw new Error(`file=${kind} takes the rules ${RULES[kind].join(', ')}`);
+  if (kind === 'cman') return clusterConfOf(setting);
+  const text = kind === 'init' ? initFileOf(setting) : pcsFileOf(setting);
+  return (
+    (setting.rule === 'ffsplit' ? text.replace('corosync_votequorum', `$&\n${DEVICE}`) : text) + fencingOf(setting)
+  );
+}
+
+/** A file for multicast. Only its node id differs between the hosts. */
+export function openaisConfOf({ rule, size }: Setting, node: number): string {
+  const network = { ringnumber: '0', bindnetaddr: simulatedAddress(node), mcastaddr: '239.255.7.7', mcastport: '5405' };
+  const totem: ClusterElement = [
+    'totem',
+    { version: '2', secauth: 'off', nodeid: `${node}` },
+    [['interface', network, []]],
+  ];
+  const quorum: ClusterElement = ['quorum', { provider: 'corosync_votequorum', expected_votes: `${size}` }, []];
+  return textOf([totem, ...(rule === 'no_provider' ? [] : [quorum]), ...services('chorale/amf')]);
 }
 
 /** AMF is missing, because `chorale amf add` loads it. */
-function corosyncConfOf(setting: Setting): string {
+function initFileOf({ size, hasLeases }: Setting): string {
+  const text = initFile(size, ...SA_FORUM);
+  return hasLeases ? text : text.replace(/host_timeout: \d+/, '');
+}
+
+/** What `pcs cluster setup` writes, with the services added by hand. */
+function pcsFileOf(setting: Setting): string {
+  const nodes = nodesOf(setting).map((node): ClusterElement => [
+    'node',
+    { ring0_addr: simulatedAddress(node), name: `n${node}`, nodeid: `${node}` },
+    [],
+  ]);
+  return textOf([
+    [
+      'totem',
+      { version: '2', cluster_name: 'test', transport: 'knet', crypto_cipher: 'aes256', crypto_hash: 'sha256' },
+      [],
+    ],
+    ['nodelist', {}, nodes],
+    ['quorum', { provider: 'corosync_votequorum', ...(setting.rule === 'two_node' && { two_node: '1' }) }, []],
+    ...services(...SA_FORUM, 'chorale/amf'),
+  ]);
+}
+
+function fencingOf(setting: Setting): string {
+  if (setting.method === 'none') return '';
   const [, , [, daemon, nodes, devices]] = documentOf(setting);
-  const fencing = sectionOf(['fencing', daemon[1], [...devices[2], ...nodes[2]]]);
-  let text = initFile(setting.size, 'chorale/ckpt', 'chorale/lck', 'chorale/msg', 'chorale/fence');
-  if (!setting.hasLeases) text = text.replace(/host_timeout: \d+/, '');
-  if (setting.rule === 'ffsplit') text = text.replace('corosync_votequorum', `$&\n${DEVICE}`);
-  return `${text}${fencing}\n`;
+  return textOf([...services('chorale/fence'), ['fencing', daemon[1], [...devices[2], ...nodes[2]]]]);
+}
+
+function services(...names: string[]): ClusterElement[] {
+  return names.map((name) => ['service', { name }, []]);
+}
+
+function textOf(sections: readonly ClusterElement[]): string {
+  return sections.map((section) => `${sectionOf(section)}\n`).join('');
 }
 
 function sectionOf([element, attributes, children]: ClusterElement): string {
@@ -37,10 +96,10 @@ function clusterConfOf(setting: Setting): string {
   const timeouts = { token: `${tokenMs}`, consensus: `${Math.round(consensusMs)}` };
   const added: ClusterElement[] = [
     ['totem', { ...timeouts, ...(hostTimeoutMs && { host_timeout: `${hostTimeoutMs}` }) }, []],
-    ['service', { name: 'chorale/fence' }, []],
-    ['service', { name: 'chorale/rgmanager' }, []],
+    ...services(...(setting.method === 'none' ? [] : ['chorale/fence']), `chorale/${setting.manager}`),
   ];
-  return xmlOf([name, attributes, [...added, ...children.filter(([child]) => child !== 'cman')]]);
+  const unused = [setting.rule !== 'cman_pair' && 'cman', setting.manager === 'amf' && 'rm'];
+  return xmlOf([name, attributes, [...added, ...children.filter(([child]) => !unused.includes(child))]]);
 }
 
 function xmlOf([name, attributes, children]: ClusterElement): string {

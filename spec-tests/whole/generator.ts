@@ -1,25 +1,48 @@
 import { Random } from '../../core/sim/random.js';
-import { StepGenerator, step } from '../fence/search/generator.js';
-import { PRODUCT_ACTIONS, type Setting, type Step, formatHistory } from '../fence/search/history.js';
+import { StepGenerator, fenceRequestOf, step } from '../fence/search/generator.js';
+import { FILES, PRODUCT_ACTIONS, type Setting, type Step, formatHistory } from '../fence/search/history.js';
 import { type Outcome, play } from '../fence/search/play.js';
 import type { Log } from '../fence/search/world.js';
 import type { ServiceRunResult } from '../sim/cluster-run.js';
+import type { FileKind } from './configuration.js';
 import type { WholeWorld } from './world.js';
 
-/** An odd seed has the file of `chorale init`, and an even one a cluster.conf. */
+type Rules = Record<FileKind, readonly Setting['rule'][]>;
+
+const RULES: Rules = {
+  init: ['majority'],
+  cman: ['majority'],
+  pcs: ['majority'],
+  openais: ['no_provider', 'no_provider', 'majority'],
+};
+const RULES_OF_PAIRS: Rules = {
+  init: ['ffsplit', 'ffsplit', 'majority'],
+  cman: ['cman_pair'],
+  pcs: ['two_node', 'two_node', 'two_node', 'ffsplit'],
+  openais: ['no_provider'],
+};
+
+/** The kinds of file take turns. */
 export function wholeSettingOf(seed: number): Setting {
   const random = new Random(seed, 'whole setting');
-  const isInit = seed % 2 === 1;
-  const hasDevice = isInit && random.chance(0.2);
+  const file = FILES[(seed + FILES.length - 1) % FILES.length];
+  const size = random.pick([1, 2, 2, 2, 2, 3, 3, 3, 3, 3, 4, 5]);
+  const rule = random.pick(size === 2 ? RULES_OF_PAIRS[file] : RULES[file]);
+  // Fencing needs a nodelist. The manual asks for power devices where both sides of a split are quorate.
+  const isFenced = size > 1 && file !== 'openais' && random.chance(0.6);
+  const others = rule === 'two_node' || rule === 'cman_pair' ? 0 : 1;
+  const method = random.weighted({ reboot: 4, dual: 1, off: 1, fabric: 2 * others, watchdog: others });
   return {
-    rule: hasDevice ? 'ffsplit' : 'majority',
-    size: hasDevice ? 2 : random.pick([3, 3, 3, 3, 3, 3, 4, 5]),
-    method: random.weighted({ reboot: 4, dual: 1, off: 1, fabric: 2, watchdog: 1 }),
-    manager: isInit ? 'amf' : 'rgmanager',
+    rule,
+    size,
+    method: isFenced ? method : 'none',
+    manager: file === 'cman' && isFenced ? 'rgmanager' : 'amf',
     stopMs: random.pick([20, 5000]),
     seed,
-    hasLeases: isInit,
+    hasLeases: file === 'init',
     variant: 'whole',
+    file,
+    startsAlone: random.chance(0.4),
   };
 }
 
@@ -39,11 +62,12 @@ function* stepsOf(world: WholeWorld): Iterable<Step> {
   const random = new Random(setting.seed, 'whole steps');
   const command = (wait: Step['wait']): Step => step(random.pick(PRODUCT_ACTIONS), random.pick(hosts), wait);
   const moment = (): number => Math.round(random.logUniform(2, 3000));
+  const hasSpareDisk = setting.rule === 'majority' && setting.size > 1;
   for (let left = random.between(1, 2); left > 0; left--) yield command(moment());
   for (const steps of [opening(world, random), new StepGenerator(world).faults()]) {
     for (const next of steps) {
       // Durable state is promised only while a disk with it remains.
-      if (next.action === 'wipe' && (setting.rule !== 'majority' || hosts.some((host) => host.hasNewDisk))) continue;
+      if (next.action === 'wipe' && (!hasSpareDisk || hosts.some((host) => host.hasNewDisk))) continue;
       if (random.chance(0.25)) yield command(moment());
       const isInterrupted = next.wait !== 'settle' && random.chance(0.25);
       yield* isInterrupted ? [{ ...next, wait: moment() }, command(next.wait)] : [next];
@@ -54,13 +78,15 @@ function* stepsOf(world: WholeWorld): Iterable<Step> {
 /** The fence search aims at the application. These steps aim at the clients, and at a cluster in maintenance. */
 function opening({ hosts, setting, clients }: WholeWorld, random: Random): Step[] {
   const holder = hosts[clients.writers.holder!.id - 1];
-  const [a, b] = random.shuffled(hosts);
+  const [a, b = a] = random.shuffled(hosts);
   const silenceMs = random.between(1000, 12_000);
-  const request = ['fabric', 'watchdog'].includes(setting.method) ? 'kill' : 'fence';
+  const stops = (waitMs: number): Step[] => random.shuffled(hosts).map((host) => step('stop', host, waitMs));
+  const starts = random.shuffled(hosts).map((host) => step('start', host, random.pick([5, 15_000])));
   return random.pick([
     [],
     [step('hang', holder, silenceMs), step('thaw', holder, 3000)],
     [step('cut', holder, silenceMs), step('heal', holder, 3000)],
-    [step('drain', a, 6000), step('stop', a, 3000), step(request, b, 'settle'), step('start', a)],
+    [step('drain', a, 6000), step('stop', a, 3000), step(fenceRequestOf(setting), b, 'settle'), step('start', a)],
+    [...stops(random.pick([5, 3000])), step('stop', a, 'settle'), ...starts],
   ]);
 }

@@ -1,20 +1,13 @@
-import { AisLibrary, B_01_01 } from 'chorale/sdk';
 import type { QuorumEngine } from '../../core/services/quorum/engine.js';
 import type { MachineCluster } from '../../core/sim/configured/cluster.js';
 import type { SimDaemon } from '../../core/sim/configured/daemon.js';
-import { OpenAmf } from '../../plugins/amf/cli/open.js';
 import { addService } from '../../plugins/amf/cli/service.js';
-import { Document } from '../../plugins/amf/configuration/document.js';
-import { ALL_NODES } from '../../plugins/amf/configuration/short-forms.js';
-import type { AmfCallbacks } from '../../plugins/amf/index.js';
-import { Operations, SERVICE } from '../../plugins/amf/operations.js';
 import { CmanClient } from '../../plugins/cman/client.js';
-import { RESOURCE } from '../fence/search/configuration.js';
+import type { Setting } from '../fence/search/history.js';
+import { AmfOperator, SECOND } from './amf-operator.js';
+import { kindOf } from './configuration.js';
 import { edited } from './files.js';
 import { registers } from './registers.js';
-
-/** The application that comes and goes beside the checker's. */
-export const SECOND = 'b';
 
 /** Each command resolves when the daemon of that node has answered it. */
 export interface Operator {
@@ -36,9 +29,34 @@ export interface Operator {
   readonly remedies?: number;
 }
 
+export function operatorOf(setting: Setting, cluster: MachineCluster): Operator {
+  const kind = kindOf(setting);
+  const amf = new AmfOperator(cluster, setting.method === 'none');
+  if (kind === 'init') return new ManagedOperator(cluster, amf);
+  return kind === 'cman'
+    ? new CmanOperator(cluster, setting.manager === 'amf' ? amf : undefined)
+    : new ManualOperator(cluster, amf);
+}
+
+/** Loads or unloads a service. */
+function withOtherServices(text: string): string {
+  const section = 'service {\nname: chorale/evt\n}\n';
+  return text.includes(section) ? text.replace(section, '') : text + section;
+}
+
+/** `chorale plugin restart`, in place of a deployment, which only the file of `init` allows. */
+async function restartPlugin(daemon: SimDaemon): Promise<void> {
+  const { host } = daemon.node;
+  await Promise.race([host.prepareUnload('registers'), daemon.ended]);
+  if (daemon.isRunning) host.restart('registers');
+}
+
 /** The operator of a cluster that `chorale init` has created. */
-export class ManagedOperator implements Operator {
-  constructor(private readonly cluster: MachineCluster) {}
+class ManagedOperator implements Operator {
+  constructor(
+    private readonly cluster: MachineCluster,
+    private readonly amf: AmfOperator,
+  ) {}
 
   async setUp(): Promise<void> {
     const { cluster } = this;
@@ -47,19 +65,18 @@ export class ManagedOperator implements Operator {
       cluster.daemon(1).push(edited(cluster.machine(1).configuration, (file) => addService(file, false))),
     );
     await cluster.formed(...cluster.nodeIds);
-    await cluster.settled(this.configure(1, RESOURCE, true));
+    await this.amf.setUp();
   }
 
   reload(node: number): Promise<unknown> {
     return this.cluster.daemon(node).reload();
   }
 
-  /** Loads or unloads a service. */
   push(node: number): Promise<void> {
-    const [text, section] = [this.cluster.machine(node).configuration, 'service {\nname: chorale/evt\n}\n'];
-    return this.cluster
+    const { cluster } = this;
+    return cluster
       .daemon(node)
-      .push(text.includes(section) ? text.replace(section, '') : text + section, { allowDown: true, force: true });
+      .push(withOtherServices(cluster.machine(node).configuration), { allowDown: true, force: true });
   }
 
   deploy(node: number): Promise<void> {
@@ -67,53 +84,65 @@ export class ManagedOperator implements Operator {
   }
 
   add(node: number): Promise<void> {
-    return this.configure(node, SECOND, true);
+    return this.amf.configure(node, SECOND, true);
   }
 
   remove(node: number): Promise<void> {
-    return this.configure(node, SECOND, false);
+    return this.amf.configure(node, SECOND, false);
+  }
+}
+
+/** The operator of pcs's file or an openais.conf, who edits it on all hosts. */
+class ManualOperator implements Operator {
+  constructor(
+    private readonly cluster: MachineCluster,
+    private readonly amf: AmfOperator,
+  ) {}
+
+  setUp(): Promise<void> {
+    return this.amf.setUp();
   }
 
-  /** The requests of `chorale amf add` and `remove`, without their review of the agents. */
-  private async configure(node: number, name: string, isWanted: boolean): Promise<void> {
-    const library = new AisLibrary<AmfCallbacks, OpenAmf>(
-      { service: SERVICE.name, versions: [B_01_01], create: (session) => new OpenAmf(session, undefined) },
-      this.cluster.program(node),
-    );
-    const amf = await library.initialize({}, B_01_01);
-    const { text, file, version, hasQuorum, outdated } = await amf.perform(Operations.editable, {});
-    if (!hasQuorum || outdated !== undefined) throw new Error(outdated ?? 'this node has no quorum');
-    const [document, path] = [Document.of(text, file), ['applications', name]];
-    const application = {
-      nodes: ALL_NODES,
-      retry: true,
-      fenceOnStopFailure: true,
-      components: { [name]: { agent: `ocf:test:${name}` } },
-    };
-    if (document.has(path) !== isWanted) {
-      await amf.perform(Operations.configure, {
-        file: 'the stored configuration',
-        text: document.with(path, isWanted ? application : undefined).text,
-        base: version,
-        // A fault during its trial may rightly remove an application, so the checker's has none.
-        ...(isWanted && name === SECOND && { trial: { application: name, spared: [] } }),
-      });
-    }
-    amf.close();
+  reload(node: number): Promise<unknown> {
+    return this.cluster.daemon(node).reload();
+  }
+
+  async push(node: number): Promise<void> {
+    for (const machine of this.cluster.nodeIds.map((id) => this.cluster.machine(id)))
+      machine.configuration = withOtherServices(machine.configuration);
+    await this.cluster.daemon(node).reload({ force: true });
+  }
+
+  deploy(node: number): Promise<void> {
+    return restartPlugin(this.cluster.daemon(node));
+  }
+
+  add(node: number): Promise<void> {
+    return this.amf.configure(node, SECOND, true);
+  }
+
+  remove(node: number): Promise<void> {
+    return this.amf.configure(node, SECOND, false);
   }
 }
 
 /** The operator of a cluster.conf, who copies each version to all hosts, and then runs `cman_tool version -r`. */
-export class CmanOperator implements Operator {
+class CmanOperator implements Operator {
   private static readonly SERVICE = `<service name="${SECOND}"><script name="${SECOND}" file="/etc/init.d/${SECOND}"/></service>`;
   remedies = 0;
   private version = 1;
   /** The sequence number of the first ring on which a daemon was a member of the cluster beside others. */
   private readonly joinedAt = new WeakMap<SimDaemon, number>();
 
-  constructor(private readonly cluster: MachineCluster) {}
+  /** @param amf if AMF runs in place of the resource manager */
+  constructor(
+    private readonly cluster: MachineCluster,
+    private readonly amf: AmfOperator | undefined,
+  ) {}
 
-  async setUp(): Promise<void> {}
+  async setUp(): Promise<void> {
+    await this.amf?.setUp();
+  }
 
   /** Under cman, one node's reload applies the next version on all. */
   reload(node: number): Promise<unknown> {
@@ -127,21 +156,19 @@ export class CmanOperator implements Operator {
     await cman.reload();
   }
 
-  /** A cluster.conf allows no deployment, so this is `chorale plugin restart`. */
-  async deploy(node: number): Promise<void> {
-    const daemon = this.cluster.daemon(node);
-    const { host } = daemon.node;
-    await Promise.race([host.prepareUnload('registers'), daemon.ended]);
-    if (daemon.isRunning) host.restart('registers');
+  deploy(node: number): Promise<void> {
+    return restartPlugin(this.cluster.daemon(node));
   }
 
   add(node: number): Promise<void> {
+    if (this.amf) return this.amf.configure(node, SECOND, true);
     return this.push(node, (text) =>
       text.replace(CmanOperator.SERVICE, '').replace('</rm>', `${CmanOperator.SERVICE}$&`),
     );
   }
 
   async remove(node: number): Promise<void> {
+    if (this.amf) return this.amf.configure(node, SECOND, false);
     this.copy((text) => text.replace(CmanOperator.SERVICE, ''));
     await this.cluster.daemon(node).reload({ force: true });
   }

@@ -10,11 +10,13 @@ import { Property as Fencing } from '../fence/search/properties.js';
 import { QuickCluster } from '../fence/search/quick-cluster.js';
 import { type Log, World } from '../fence/search/world.js';
 import { unequalDistances } from '../sim/cluster-run.js';
+import { PROGRAM, SECOND } from './amf-operator.js';
 import { Clients } from './clients.js';
-import { fileOf } from './configuration.js';
-import { CmanOperator, ManagedOperator, type Operator, SECOND } from './operator.js';
+import { fileOf, kindOf, openaisConfOf } from './configuration.js';
+import { type Operator, operatorOf } from './operator.js';
 import { Property } from './properties.js';
 import { registers } from './registers.js';
+import { ServingRing } from './serving-ring.js';
 
 const POLL_MS = 250;
 const SERVICE_MS = 120_000;
@@ -27,15 +29,17 @@ class ExactCluster extends QuickCluster {
 }
 
 export async function wholeWorld(setting: Setting, log?: Log): Promise<WholeWorld> {
-  const { seed, manager } = setting;
+  const { seed } = setting;
   const cluster = await configure(ExactCluster, fileOf(setting), {
     seed,
     directory: '/etc/cluster',
     effects: { registers: { insert: (context, number) => world.clients.effects.run(context, number) } },
     ...(seed % 3 !== 0 && unequalDistances(seed)),
-    ...(manager === 'rgmanager' && { plugins: () => [registers()] }),
+    ...(kindOf(setting) !== 'init' && { plugins: () => [registers()] }),
     ...(log && { log }),
   });
+  if (kindOf(setting) === 'openais')
+    for (const id of cluster.nodeIds) cluster.machine(id).configuration = openaisConfOf(setting, id);
   const world: WholeWorld = new WholeWorld(setting, cluster, log);
   return world;
 }
@@ -45,26 +49,39 @@ export class WholeWorld extends World<WholeHost> {
   declare readonly cluster: MachineCluster & QuickCluster;
   readonly clients: Clients = new Clients(this);
   readonly operator: Operator;
+  private readonly serving = new ServingRing(this);
+  private changedAt = 0;
+  private hasFormed!: () => void;
+  /** New nodes without a nodelist cannot know of each other, so their programs start when they have met. */
+  readonly programsMayStart = new Promise<void>((resolve) => {
+    this.hasFormed = resolve;
+    if (kindOf(this.setting) !== 'openais') resolve();
+  });
   /** The commands that have not been answered. */
   private readonly commands = new Set<{ readonly name: string }>();
 
   constructor(setting: Setting, cluster: MachineCluster & QuickCluster, log: Log | undefined) {
     super(setting, cluster, log, (world, id) => new WholeHost(world as WholeWorld, id));
-    this.operator = setting.manager === 'amf' ? new ManagedOperator(cluster) : new CmanOperator(cluster);
+    this.operator = operatorOf(setting, cluster);
   }
 
   override setUp(): Promise<void> {
     return this.clients.outages.during(async () => {
-      for (const host of this.hosts) host.start();
+      for (const host of this.setting.seed % 8 < 4 ? this.hosts : this.hosts.toReversed()) host.start();
       await this.cluster.formed(...this.cluster.nodeIds);
+      this.hasFormed();
       await this.operator.setUp();
       await this.awaitService();
+      this.serving.servedWhole();
     });
   }
 
   /** From the first fault or stop on, only safety is promised to the clients, until all hosts are repaired. */
   override changed(): void {
     super.changed();
+    this.changedAt = this.now;
+    this.serving.changed();
+    for (const host of this.hosts) if (!host.isPortOpen && this.clients.holdsMemory(host)) this.clients.hostLost(host);
     this.clients.effects.noteFaults();
     if (this.hosts.some((host) => !host.isRunning || host.isImpaired || host.daemon!.isStopping)) this.beginOutage();
   }
@@ -98,13 +115,21 @@ export class WholeWorld extends World<WholeHost> {
       );
   }
 
+  override unservedClients(): string[] {
+    const ring = this.serving.hosts;
+    const unserved = this.clients.unservedOn(ring, this.changedAt);
+    if (ring.length === this.hosts.length && unserved.length === 0) this.serving.servedWhole();
+    return unserved;
+  }
+
   override async verify(): Promise<void> {
     if (await this.awaitService()) await this.cluster.settled(this.clients.verify());
   }
 
   private async awaitService(): Promise<boolean> {
     for (const since = this.now; ; await this.cluster.run(POLL_MS)) {
-      const files = new Set(this.hosts.map(({ machine }) => machine.configuration));
+      // The files of openais have their host's id and address.
+      const files = new Set(this.hosts.map(({ machine }) => machine.configuration.replace(/^totem.*mcastaddr/s, '')));
       const missing = [
         ...this.clients.unserved(since),
         ...[...this.commands].map(({ name }) => `the answer to "${name}"`),
@@ -122,6 +147,7 @@ export class WholeWorld extends World<WholeHost> {
 
   private losePackets(): void {
     this.beginOutage();
+    this.serving.disturbed();
     this.cluster.lose(0.01);
     this.clock.timer(() => this.cluster.lose(0)).start(LOSS_MS);
   }
@@ -145,11 +171,16 @@ class WholeHost extends Host {
     super(world, id, world.cluster.machine(id));
     this.machine.install(RESOURCE, (agent) => this.resource.serve(agent));
     this.machine.install(SECOND, (agent) => this.serveSecond(agent));
+    this.machine.install(PROGRAM, () => this.checkProgram());
   }
 
   /** A graceful stop ends with this call too, after the process has left by itself. */
   override kill(): void {
-    if (this.process?.isRunning) this.world.clients.effects.hostFailed(this);
+    const { clients } = this.world;
+    if (this.process?.isRunning) {
+      clients.effects.hostFailed(this);
+      clients.hostLost(this);
+    }
     super.kill();
   }
 
@@ -157,6 +188,16 @@ class WholeHost extends Host {
     super.powerOff();
     this.world.clients.lasting.end(this);
     this.hasSecond = false;
+  }
+
+  override thaw(): void {
+    super.thaw();
+    this.machine.after(AGENT_MS, () => this.checkProgram());
+  }
+
+  override replaceDisk(): void {
+    this.world.clients.hostLost(this);
+    super.replaceDisk();
   }
 
   protected startDaemon(): void {
@@ -177,11 +218,20 @@ class WholeHost extends Host {
     (daemon.node.host.service('quorum')!.engine as QuorumEngine).onReport(({ quorate }) => {
       if (!quorate) clients.effects.hostFailed(this);
     });
-    void clients.begin(this, ended);
+    void this.world.programsMayStart.then(() => (this.daemon === daemon ? clients.begin(this, ended) : undefined));
     await ended;
     // A daemon can also exit by itself while it waits to stop.
     if (this.daemon !== daemon || (daemon.isStopping && this.process.exit === undefined)) return;
     this.world.daemonExited(this, this.process);
+  }
+
+  /** A host that hangs runs nothing, and must end its copy when it continues. */
+  private checkProgram(): void {
+    const { hosts, clients } = this.world;
+    const runs = ({ machine }: Host): boolean =>
+      !machine.isHung && machine.processes.some(({ command }) => command.program === PROGRAM);
+    const copies = hosts.filter(runs).map(({ id }) => `n${id}`);
+    if (copies.length > 1) clients.violate(Fencing.ONE_COPY, `${SECOND} runs on ${copies.join(' and ')}`);
   }
 
   private serveSecond(agent: SimulatedProcess): void {

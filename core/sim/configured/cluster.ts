@@ -82,6 +82,7 @@ function withMachines(Base: typeof SimulatedCluster): MachineClusterClass {
           simNode,
           connections: this.connections,
           machine,
+          machines: listed,
           loader,
           deployments,
           codes,

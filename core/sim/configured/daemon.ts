@@ -11,6 +11,7 @@ import type { Capabilities } from '../../host/capabilities.js';
 import type { PluginImporter } from '../../host/import-plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { Logging } from '../../log/logging.js';
+import type { Peer } from '../../net/transport.js';
 import { ChoraleNode, type NodeBindings } from '../../node/node.js';
 import { NOT_MANAGED } from '../../protocol/management.js';
 import type { SimConnections } from '../connections.js';
@@ -32,6 +33,8 @@ export interface DaemonHost {
   readonly simNode: SimNode;
   readonly connections: SimConnections;
   readonly machine: SimMachine;
+  /** All machines of the network. */
+  readonly machines: readonly Peer[];
   readonly environment: Environment;
   readonly loader: ConfigLoader;
   readonly deployments: SimulatedDeployments;

@@ -5,6 +5,7 @@ import type { PeerStates } from '../../base/peer-states.js';
 import { type StoredStates, diskDirectoryOf } from '../../base/service-disk.js';
 import type { Encryption } from '../../config/encryption.js';
 import type { ClusterConfig } from '../../config/model.js';
+import { discoversNodes } from '../../config/nodes.js';
 import type { Fault } from '../../config/validation/faults.js';
 import { quorumFaults } from '../../config/validation/quorum-faults.js';
 import type { Candidate } from '../../config/validation/validator-process.js';
@@ -99,11 +100,14 @@ function network(daemon: SimDaemon) {
 }
 
 function peers(daemon: SimDaemon): Part {
+  // The virtual network has no multicast groups, so a node without a nodelist gets every machine as its peer.
+  const discovers = discoversNodes(daemon.config);
   const reconfigure = (): void => {
-    daemon.node.reconfigure(peersOf(daemon.config), ringParametersOf(daemon.config.totem));
-    daemon.host.nodelistChanged();
+    const { config, host } = daemon;
+    daemon.node.reconfigure(discovers ? host.machines : peersOf(config), ringParametersOf(config.totem));
+    host.nodelistChanged();
   };
-  return { commitReload: reconfigure, retune: reconfigure };
+  return { ...(discovers && { start: reconfigure }), commitReload: reconfigure, retune: reconfigure };
 }
 
 /** The daemon's own actions, except the two that would write into the real state directory. */

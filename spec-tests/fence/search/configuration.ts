@@ -13,7 +13,7 @@ export function ringParametersOf({ hasLeases, variant, size }: Setting): RingPar
   const idle = { seqnoUnchangedConst: 2 };
   if (variant !== 'init' && variant !== 'whole')
     return { ...QUICK_RING, ...idle, mergeMs: 500, ...(hasLeases && { hostTimeoutMs: 800 }) };
-  const tokenMs = 3000 + 650 * (size - 2);
+  const tokenMs = 3000 + 650 * Math.max(0, size - 2);
   const timeouts = { tokenMs, consensusMs: 1.2 * tokenMs, ...(hasLeases && { hostTimeoutMs: 500 }) };
   return { ...DEFAULT_RING_PARAMETERS, ...idle, ...timeouts };
 }
@@ -53,6 +53,7 @@ export function amfFileOf(setting: Setting): string {
 /** The cluster.conf. Its `cman` applies only to `cman_pair`, and with a quorum disk, which has one vote less than the nodes. */
 export function documentOf(setting: Setting): ClusterElement {
   const hasWatchdog = setting.method === 'watchdog';
+  const hasDevices = !hasWatchdog && setting.method !== 'none';
   const nodes = nodesOf(setting).map((node) =>
     element('clusternode', { name: `n${node}`, nodeid: `${node}` }, methodsOf(setting, node)),
   );
@@ -70,7 +71,7 @@ export function documentOf(setting: Setting): ClusterElement {
       ...(setting.variant === 'clean_start' && { clean_start: '1' }),
     }),
     element('clusternodes', {}, nodes),
-    element('fencedevices', {}, hasWatchdog ? [] : devices),
+    element('fencedevices', {}, hasDevices ? devices : []),
     element('rm', {}, [element('service', { name: RESOURCE, fence_on_stop_failure: '1' }, [script])]),
   ]);
 }
@@ -80,7 +81,7 @@ export function switchesOf({ method }: Pick<Setting, 'method'>): string[] {
 }
 
 function methodsOf({ method }: Setting, node: number): ClusterElement[] {
-  if (method === 'watchdog') return [];
+  if (method === 'watchdog' || method === 'none') return [];
   const devices = (action: string) =>
     switchesOf({ method }).map((name) => element('device', { name, port: `${node}`, action }));
   const actions = { reboot: ['reboot'], dual: ['off', 'on'], off: ['off'], fabric: ['off'] }[method];

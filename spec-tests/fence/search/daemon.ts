@@ -22,7 +22,7 @@ export class Daemon {
   }
 
   get mayStartWork(): boolean {
-    return this.fencing.mayStartWork;
+    return this.fencing?.mayStartWork ?? true;
   }
 
   /** `chorale accept-loss rgmanager`, which is refused unless the status asks for it. */
@@ -35,11 +35,12 @@ export class Daemon {
     this.node.host.service('amf_store')?.durability?.acceptLoss(() => undefined);
   }
 
+  /** Without the fence service, the operator sees only who is absent. */
   stateOf(nodeId: number): FenceState {
-    return this.fencing.stateOf(nodeId);
+    return this.fencing?.stateOf(nodeId) ?? (this.node.members.includes(nodeId) ? 'member' : 'victim');
   }
 
-  private get fencing(): Fencing {
-    return this.node.host.service('fence')!.engine as unknown as Fencing;
+  private get fencing(): Fencing | undefined {
+    return this.node.host.service('fence')?.engine as Fencing | undefined;
   }
 }

@@ -6,7 +6,7 @@ import { repairOf } from './steps.js';
 import type { World } from './world.js';
 
 /** Small clusters are more frequent: they cost less, and fewer faults bring them to their limits. */
-const SIZES: Record<Setting['rule'], readonly number[]> = {
+const SIZES: Record<Exclude<Setting['rule'], 'no_provider'>, readonly number[]> = {
   majority: [2, 3, 3, 3, 3, 3, 4, 5],
   weighted: [2, 3, 4, 5],
   two_node: [2],
@@ -79,7 +79,7 @@ export class StepGenerator {
     const { random } = this;
     for (let left = random.between(1, 3); left > 0; left--) {
       if (random.chance(this.world.setting.hasLeases ? 0.35 : 0.1)) yield* this.silences();
-      else if (random.chance(0.55)) yield* this.varied(this.situation());
+      else if (random.chance(0.55) && this.world.hosts.length > 1) yield* this.varied(this.situation());
       else for (let count = random.between(2, 6); count > 0; count--) yield this.anyStep();
     }
   }
@@ -164,9 +164,8 @@ export class StepGenerator {
     ]);
   }
 
-  /** A node whose fabric port was closed on request does not come back by itself. */
   private get request(): Action {
-    return ['fabric', 'watchdog'].includes(this.world.setting.method) ? 'kill' : 'fence';
+    return fenceRequestOf(this.world.setting);
   }
 
   /** Hosts are paused or cut off one after another, as in a backup of virtual machines. */
@@ -227,9 +226,14 @@ export class StepGenerator {
       ...(host.resource.isActive && { jam: 1 }),
       ...(host.isImpaired ? { heal: 10, ack: 2 } : { cut: 2, split: 2 }),
       ...((rule === 'ffsplit' || rule === 'lms') && { blind: 1 }),
-      ...(method !== 'watchdog' && { break: 1 }),
+      ...(method !== 'watchdog' && method !== 'none' && { break: 1 }),
     };
   }
+}
+
+/** The operator's way to take a node out. A node whose fabric port was closed on request does not come back by itself. */
+export function fenceRequestOf({ method }: Setting): Action {
+  return ['fabric', 'watchdog', 'none'].includes(method) ? 'kill' : 'fence';
 }
 
 /** The default wait is enough for a new ring, a device's vote and a fencing. */

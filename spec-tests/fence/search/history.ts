@@ -1,4 +1,4 @@
-/** `cman_pair` is the `two_node` of a cluster.conf, which has no `wait_for_all`. */
+/** `cman_pair` is the `two_node` of a cluster.conf, which has no `wait_for_all`. `no_provider` needs the variant `whole`. */
 export const RULES = [
   'majority',
   'weighted',
@@ -9,9 +9,10 @@ export const RULES = [
   'ffsplit',
   'lms',
   'disk',
+  'no_provider',
 ] as const;
-/** `reboot` and `off` are the actions of a power switch. `dual` switches two supplies off, and then on. */
-export const METHODS = ['reboot', 'dual', 'off', 'fabric', 'watchdog'] as const;
+/** `reboot` and `off` are the actions of a power switch. `dual` switches two supplies off, and then on. `none` needs the variant `whole`. */
+export const METHODS = ['reboot', 'dual', 'off', 'fabric', 'watchdog', 'none'] as const;
 export const MANAGERS = ['amf', 'rgmanager'] as const;
 /** These need the variant `whole`. spec-tests/whole/operator.ts describes them. */
 export const PRODUCT_ACTIONS = ['reload', 'push', 'deploy', 'add', 'remove', 'loss'] as const;
@@ -29,6 +30,9 @@ export const ACTIONS = [
  * - `whole`: whole daemons with clients, and the timeouts of `init`. See spec-tests/whole.
  */
 export const VARIANTS = ['init', 'clean_start', 'voter', 'whole'] as const;
+
+/** The kinds of configuration file of the variant `whole`. */
+export const FILES = ['init', 'cman', 'pcs', 'openais'] as const;
 
 export type Action = (typeof ACTIONS)[number];
 export type ProductAction = (typeof PRODUCT_ACTIONS)[number];
@@ -48,6 +52,10 @@ export interface Setting {
   readonly seed: number;
   readonly hasLeases: boolean;
   readonly variant?: (typeof VARIANTS)[number] | undefined;
+  /** By default `init` with AMF, and `cman` with the resource manager. */
+  readonly file?: (typeof FILES)[number] | undefined;
+  /** A host's network comes up after its daemon, which therefore forms a ring of its own first. */
+  readonly startsAlone?: boolean | undefined;
   /** These nodes run the plugins of a release until their upgrade. */
   readonly released?: ReleasedNodes | undefined;
 }
@@ -65,7 +73,7 @@ export interface History {
 }
 
 export const SYNTAX =
-  'RULE NODES METHOD MANAGER STOP_MS SEED [leases] [VARIANT] [COMMIT=NODE+NODE]: ACTION NODE WAIT_MS|settle, ...';
+  'RULE NODES METHOD MANAGER STOP_MS SEED [leases] [VARIANT] [file=FILE] [alone] [COMMIT=NODE+NODE]: ACTION NODE WAIT_MS|settle, ...';
 
 export function isProductAction(action: Action): action is ProductAction {
   return PRODUCT_ACTIONS.includes(action as ProductAction);
@@ -84,11 +92,15 @@ export function formatSetting({
   seed,
   hasLeases,
   variant,
+  file,
+  startsAlone,
   released,
 }: Setting): string {
   const words: (string | number)[] = [rule, size, method, manager, stopMs, seed];
   if (hasLeases) words.push('leases');
   if (variant) words.push(variant);
+  if (file) words.push(`file=${file}`);
+  if (startsAlone) words.push('alone');
   if (released) words.push(`${released.commit}=${released.nodes.join('+')}`);
   return words.join(' ');
 }
@@ -98,9 +110,12 @@ export function formatHistory({ setting, steps }: History): string {
 }
 
 export function parseHistory(text: string): History {
-  const parts = /^(\w+) (\d) (\w+) (\w+) (\d+) (\d+)( leases)?(?: (\w+))?(?: (\w+)=([\d+]+))?:(.*)$/.exec(text);
+  const parts =
+    /^(\w+) (\d) (\w+) (\w+) (\d+) (\d+)( leases)?(?: (\w+))?(?: file=(\w+))?( alone)?(?: (\w+)=([\d+]+))?:(.*)$/.exec(
+      text,
+    );
   if (parts === null) throw new Error(`"${text}" is not a history: write "${SYNTAX}"`);
-  const [, rule, size, method, manager, stopMs, seed, leases, variant, commit, released, steps] = parts;
+  const [, rule, size, method, manager, stopMs, seed, leases, variant, file, alone, commit, released, steps] = parts;
   const nodeOf = (word: string): number => oneOf(nodesOf({ size: Number(size) }), word);
   const stepOf = (step: string): Step => {
     const [, action, node, wait] = /^(\w+) (\d) (\d+|settle)$/.exec(step.trim()) ?? [];
@@ -117,6 +132,8 @@ export function parseHistory(text: string): History {
       seed: Number(seed),
       hasLeases: leases !== undefined,
       variant: variant === undefined ? undefined : oneOf(VARIANTS, variant),
+      file: file === undefined ? undefined : oneOf(FILES, file),
+      startsAlone: alone !== undefined || undefined,
       released: commit === undefined ? undefined : { commit, nodes: released.split('+').map(nodeOf) },
     },
     steps: steps.trim() === '' ? [] : steps.split(',').map(stepOf),

@@ -5,6 +5,8 @@ import { Resource } from './resource.js';
 import type { World } from './world.js';
 
 const REGISTER_MS = 200;
+/** See `Setting.startsAlone`. */
+const LINK_DELAY_MS = 1500;
 
 /** A machine with its daemon, its faults, and the facts about it that the checker needs. */
 export abstract class Host {
@@ -30,6 +32,7 @@ export abstract class Host {
   isSplit = false;
   isBlind = false;
   hasBrokenDevice = false;
+  private linkUpAt = 0;
 
   constructor(
     protected readonly world: World,
@@ -82,16 +85,17 @@ export abstract class Host {
     return this.isCut || this.isSplit || this.isBlind || this.hasBrokenDevice;
   }
 
+  get hasLink(): boolean {
+    return this.hasPower && !this.isCut && this.world.now >= this.linkUpAt;
+  }
+
   /** The members of its daemon's last ring. */
   get ring(): Host[] {
     return this.daemon?.node.members.map((id) => this.world.host(id)) ?? [];
   }
 
   reaches(other: Host): boolean {
-    return (
-      other === this ||
-      (this.hasPower && other.hasPower && !this.isCut && !other.isCut && this.isSplit === other.isSplit)
-    );
+    return other === this || (this.hasLink && other.hasLink && this.isSplit === other.isSplit);
   }
 
   start(): void {
@@ -100,6 +104,7 @@ export abstract class Host {
     this.switchedOff = undefined;
     this.machine.hasPower = true;
     this.isBooting = false;
+    if (this.world.setting.startsAlone) this.delayLink();
     this.startDaemon();
   }
 
@@ -183,6 +188,12 @@ export abstract class Host {
     this.daemon = new Daemon(this.world.cluster.node(this.id));
     this.world.changed();
     this.startArbiterClient();
+  }
+
+  private delayLink(): void {
+    const { world } = this;
+    this.linkUpAt = world.now + LINK_DELAY_MS;
+    world.clock.timer(() => world.changed()).start(LINK_DELAY_MS + 1);
   }
 
   private startArbiterClient(): void {

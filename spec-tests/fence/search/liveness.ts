@@ -12,6 +12,8 @@ const RETURN_MS = 180_000;
 /** A cluster that does not change for this time is at rest: the first if nothing is left to do, and otherwise the second. */
 const IDLE_MS = 3000;
 const BLOCKED_MS = 10_000;
+/** Without fencing, the operator switches the lost hosts off when the work has been missing for this time. */
+const OPERATOR_MS = 30_000;
 /** Nodes that reboot each other never come to rest. */
 const LIMIT_MS = 2 * RETURN_MS;
 
@@ -20,7 +22,7 @@ export async function settle(world: World, checker: Checker): Promise<void> {
   const end = world.now + LIMIT_MS;
   let state = '';
   let changedAt = world.now;
-  let owedMs = 0;
+  let [owedMs, unservedMs] = [0, 0];
   while (checker.violation === undefined && world.now < end) {
     await world.cluster.run(POLL_MS);
     const server = serverOf(world);
@@ -28,9 +30,20 @@ export async function settle(world: World, checker: Checker): Promise<void> {
     if (isOwed) owedMs += POLL_MS;
     for (const host of world.hosts) if (isOwed && host.isQuorate) acceptLosses(world, host);
     if (owedMs >= RETURN_MS) return checker.violate(Property.WORK_RETURNS, world.describe());
+    const unserved = world.unservedClients?.() ?? [];
+    if (unserved.length > 0) unservedMs += POLL_MS;
+    if (unservedMs >= RETURN_MS - OPERATOR_MS)
+      return checker.violate(Property.WORK_RETURNS, `${unserved.join(', ')}; ${world.describe()}`);
+    if (world.setting.method === 'none' && isOwed && owedMs >= OPERATOR_MS && unserved.length === 0)
+      for (const host of world.hosts) perform(world, 'ack', host);
     const before = state;
     state = world.describe();
-    if (isOwed || state !== before || world.hosts.some(({ daemon, isHung }) => daemon?.isStopping && !isHung))
+    if (
+      isOwed ||
+      unserved.length > 0 ||
+      state !== before ||
+      world.hosts.some(({ daemon, isHung }) => daemon?.isStopping && !isHung)
+    )
       changedAt = world.now;
     // Only in such a pair does a node that boots alone have quorum.
     const mayFenceBack = world.setting.rule === 'cman_pair' && world.hosts.some((host) => host.isBooting);
@@ -91,6 +104,9 @@ function canTakeWork({ hosts, setting, fenceDevice }: World, checker: Checker, h
   if (awaitsPeer || !host.hasManager) return false;
   const sound = ring.filter(({ resource }) => !resource.failsToStop);
   if (sound.length < ring.length && !wouldBeQuorate(sound, setting)) return false;
+  // Without a provider, every ring calls itself quorate. Half of a pair may go on once the operator has switched the other off.
+  if (setting.method === 'none')
+    return sound.length === ring.length && (2 * ring.length > hosts.length || hosts.length === 2);
   // Without a plain majority, startup fencing relies only on the watchdogs that a node has stored.
   if (setting.method === 'watchdog')
     return setting.rule === 'majority' || ring.length === hosts.length || ring.some((other) => !other.hasNewDisk);

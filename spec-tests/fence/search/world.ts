@@ -102,6 +102,9 @@ export class World<H extends Host = Host> {
   /** Runs before the first step. */
   setUp?(): Promise<void>;
 
+  /** The clients that may expect service with the present faults, and have had none since the last of them. */
+  unservedClients?(): string[];
+
   /** Runs when all hosts are repaired. */
   verify?(): Promise<void>;
 }

@@ -25,9 +25,10 @@ const DATA = new Uint8Array(1);
 /** A checkpoint and a message queue of one name, with the number of acknowledged additions. */
 interface Objects {
   readonly name: string;
-  /** The daemons that have shown all of it. */
+  /** The daemons that have shown all of it, and have missed no addition since. */
   readonly holders: Set<WorkloadNode>;
   creator?: WorkloadNode;
+  exist?: true;
   sections: number;
   messages: number;
 }
@@ -36,8 +37,6 @@ interface Objects {
 export class MemoryWorkload extends Workload {
   /** Whether the checkpoint is large enough for a transfer outside of the synchronization. */
   hasBallast = false;
-  /** Whether the node may lack the state without a fault of the product. */
-  isOutOfReach: (daemon: WorkloadNode) => boolean = () => false;
   private objects: Objects = { name: 'first', holders: new Set(), sections: 0, messages: 0 };
   private readonly servedAt = new Map<WorkloadNode, number>();
   private sectionIds = 0;
@@ -63,12 +62,11 @@ export class MemoryWorkload extends Workload {
       queues ??= await new msg.MsgLibrary(program).initialize({}, B_01_01);
       const { objects } = this;
       const lost = (text: string): void => {
-        if (objects === this.objects && this.isOutOfReach(daemon)) this.excuseLoss();
         if (objects === this.objects) this.cluster.violate(Property.MEMORY, `node ${daemon.id}: ${text}`);
       };
-      if (objects.holders.size === 0) return this.create(objects, daemon, checkpoints, queues);
+      if (!objects.exist) return this.create(objects, daemon, checkpoints, queues);
       const began = this.cluster.now;
-      await this.add(objects, checkpoints, queues, lost).catch((error: Error & { spec?: string }) => {
+      await this.add(objects, daemon, checkpoints, queues, lost).catch((error: Error & { spec?: string }) => {
         if (error.spec === 'SA_AIS_ERR_NOT_EXIST') lost(error.message);
         throw error;
       });
@@ -92,21 +90,28 @@ export class MemoryWorkload extends Workload {
     await checkpoint.sectionCreate({ sectionId: `${++this.sectionIds}` }, ballast);
     objects.sections++;
     await (await queues.queueOpen(objects.name, QUEUE, msg.OpenFlags.CREATE, HOUR)).close();
+    objects.exist = true;
     objects.holders.add(daemon);
   }
 
   private async add(
     objects: Objects,
+    { node }: WorkloadNode,
     checkpoints: ckpt.Ckpt,
     queues: msg.Msg,
     lost: (text: string) => void,
   ): Promise<void> {
     const { name, sections, messages } = objects;
     const checkpoint = await checkpoints.checkpointOpen(name, null, ACCESS, HOUR);
+    const added = (kind: 'sections' | 'messages') => (): void => {
+      objects[kind]++;
+      for (const holder of objects.holders)
+        if (holder.isRunning && !node.members.includes(holder.id)) objects.holders.delete(holder);
+    };
     const [{ numberOfSections }] = await Promise.all([
       checkpoint.statusGet(),
-      checkpoint.sectionCreate({ sectionId: `${++this.sectionIds}` }, DATA).then(() => objects.sections++),
-      queues.messageSend(name, { priority: 0, data: DATA }, HOUR).then(() => objects.messages++),
+      checkpoint.sectionCreate({ sectionId: `${++this.sectionIds}` }, DATA).then(added('sections')),
+      queues.messageSend(name, { priority: 0, data: DATA }, HOUR).then(added('messages')),
     ]);
     // The status is local, so it has another node's message for certain only after this node's own.
     const { numberOfMessages } = (await queues.queueStatusGet(name)).usage[0]!;
