@@ -36,7 +36,8 @@ const STEPS: Record<Exclude<Action, ProductAction>, (host: Host, world: World) =
     if (waiting === undefined) return;
     host.powerOff();
     for (const { daemon } of waiting.ring) if (daemon) daemon.mayPresumeOpenPort = true;
-    const { acknowledged } = waiting.daemon!;
+    const { acknowledged, node } = waiting.daemon!;
+    if (world.setting.method === 'none') return void node.authority.acknowledge(host.id);
     command(world, waiting, async (client) => {
       await client.acknowledge(host.id);
       if (!host.hasPower) acknowledged.add(host.id);
