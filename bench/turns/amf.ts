@@ -89,14 +89,14 @@ export const amf: Scenario = {
         replaceLast(one, [['added', { nodes: ['n1', 'n2'], components: { w: { command: '/bin/sleep 900' } } }]]),
       ),
       row(
-        'configure, probed, trials, freeze, history; an agent is probed outside its nodes, and frozen',
+        'configure, probed, trials, freeze, history, changes; an agent is probed outside its nodes, and frozen',
         async (rig) => {
           const w = { agent: 'ocf:heartbeat:Dummy', parameters: { state: join(rig.directory, 'dummy.state') } };
           await rig.start(2);
           await replaceLast(one, [['probed', { nodes: ['n1'], components: { w } }]]);
           await until(() => succeeds(one.call(Amf.freeze, { application: 'safApp=probed', on: true })));
           await one.call(Amf.freeze, { application: 'safApp=probed', on: false });
-          await times(30, () => Promise.all([one.call(Amf.trials), one.call(Amf.history)]));
+          await times(30, () => Promise.all([one.call(Amf.trials), one.call(Amf.history), one.call(Amf.changes)]));
           await rig.keepLongestTurn();
           await rig.stop(2);
         },

@@ -34,11 +34,12 @@ export const recovery: Scenario = {
     row("REPAIR; a node takes the other's keys", async (rig) =>
       (await rig.control(2)).repair('coordination', { from: 1 }),
     ),
-    row('ACCEPT_LOSS; quorum is forced on the node with the minority of votes', async (rig) => {
+    row('ACKNOWLEDGE, ACCEPT_LOSS; quorum is forced on the node with the minority of votes', async (rig) => {
       await rig.stop(1);
       const [quorum] = await rig.open(() => openVotequorum(rig.optionsOf(2)), 1);
       await quorum!.setExpectedVotes(1);
       const control = await rig.control(2);
+      await until(() => succeeds(control.acknowledge('1')));
       await until(() => succeeds(control.acceptLoss('coordination')));
     }),
   ],

@@ -53,7 +53,7 @@ export interface SimulatedClusterOptions extends ServiceEnvironmentOptions {
   readonly stepsPerTurn?: (nodeId: number) => number;
 }
 
-/** What a daemon reads from the file of `chorale init`. */
+/** The parameters that a daemon reads from the file of `chorale init`. */
 const INIT_PARAMETERS: RingParameters = { ...DEFAULT_RING_PARAMETERS, hostTimeoutMs: 500 };
 /** The frames that a node can hold. */
 const SLOTS = 4096;

@@ -60,7 +60,8 @@ export const CONTAINMENT: Readonly<Record<string, () => Promise<void>>> = {
     const host = startingHost(hostWith(async () => undefined));
     const { access, grantFaults } = await configFor('shop', host);
     deepEqual([access![0]!.uids, grantFaults?.length], [[5], 2]);
-    deepEqual((await configFor('7', host, 'deny: a/')).access![0]!.uids, []);
+    const { services, read, write } = (await configFor('7', host, 'deny: a/')).access![0]!;
+    deepEqual([services, read, write], [[], [], []]);
   },
 
   async 'a deleted user loses its grant, and stops no reload'() {

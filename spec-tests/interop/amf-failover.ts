@@ -123,7 +123,8 @@ export function amfFailover(this: Mocha.Suite, isSaturated: boolean): void {
   it('a cable is cut: who is cut off ends before another one begins', async function () {
     const { host, pid } = lives().at(-1)!;
     const gap = await outage(this, () => lab.forward(host, false));
-    expect(gap).to.be.within(0, 3000);
+    // The others wait for the holder lease of that node, which outlasts the token timeout.
+    expect(gap).to.be.within(0, 6000);
     lab.forward(host, true);
     await lab.oneRing();
     const amf = await amfOn(host);
