@@ -13,7 +13,7 @@ const ofLimit = breaking('long steps end only when the ring waits for them');
 /** Bugs that let one application's fault reach the others. */
 export const containmentMutations = [
   ofStart('refuses-to-start', 'config/running-host.ts', 'tolerates: () => true', 'tolerates: () => false'),
-  ofStart('grants-a-faulty-section', 'config/access.ts', '? NO_GRANT : one', '? one : one'),
+  ofStart('grants-a-faulty-section', 'config/access.ts', '? withoutRights(one) : one', '? one : one'),
   ofReload('refuses-a-deleted-user', 'config/running-host.ts', 'isLocal === true', 'isLocal === null'),
   ofReload('takes-an-outage-for-a-deletion', 'config/running-host.ts', 'isLocal === true', 'isLocal !== undefined'),
   ofReload('takes-a-timeout-for-a-deletion', 'config/running-host.ts', "nameInUse('uid', name)?.id", 'undefined'),
