@@ -15,7 +15,8 @@ export class MinimalCluster extends UnleasedCluster {
   }
 }
 
-function withoutQuorum(plugin: Plugin): Plugin {
+/** Gives an SA Forum service `require_quorum: no`, unless the node's configuration has a value. */
+export function withoutQuorum(plugin: Plugin): Plugin {
   const viewOf = (given: ConfigurationView | undefined): ConfigurationView => ({
     get: (key) => given?.get(key) ?? (key === SETTING ? 'no' : undefined),
     keys: (prefix) => given?.keys(prefix) ?? [],

@@ -4,16 +4,20 @@ import evtPlugin from '../../../../plugins/evt/index.js';
 import lckPlugin from '../../../../plugins/lck/index.js';
 import msgPlugin from '../../../../plugins/msg/index.js';
 import tmrPlugin from '../../../../plugins/tmr/index.js';
+import { withoutQuorum } from '../minimal-cluster.js';
 import type { ServiceTraffic } from '../plan.js';
 import { AisLog, type AisClient } from './ais-client.js';
 import { CkptUser, ClmUser, EvtUser, LckUser, MsgUser, TmrUser } from './ais-clients.js';
 import { aisProperties, type AisEnd } from './ais-properties.js';
 import type { ServiceLife, ServiceUsers, SimService } from './service-load.js';
 
-/** The SA Forum services. Each node runs one client with a library handle of each. */
+/**
+ * The SA Forum services. Each node runs one client with a library handle of each. They serve in every partition, because a plan may end
+ * without a majority. spec-tests/ais/quorum-seeds.test.ts searches the default.
+ */
 export const aisService: SimService = {
   name: 'ais',
-  plugins: () => [clmPlugin, ckptPlugin, evtPlugin, lckPlugin, msgPlugin, tmrPlugin],
+  plugins: () => [clmPlugin, ...[ckptPlugin, evtPlugin, lckPlugin, msgPlugin].map(withoutQuorum), tmrPlugin],
   begin: (log, nodeIds) => {
     const shared = new AisLog(log);
     const all: AisUsers[] = [];
