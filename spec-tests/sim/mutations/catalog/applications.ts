@@ -9,9 +9,11 @@ export const applicationMutations: readonly Mutation[] = [
   {
     id: 'cut-off-node-works-on',
     breaks: 'a node that is not quorate ends what it runs, before others begin it',
-    file: 'core/supervision/quorum-gate.ts',
-    find: 'const poll =',
-    replace: 'Object.assign(options, { quorum: { quorate: true } });\n    const poll =',
+    file: 'plugins/amf/node/duty.ts',
+    // The lease deadline would end the programs without the gate.
+    find: 'this.deadline = new LeaseDeadline(common);\n    this.gate = new QuorumGate({\n      ...common,',
+    replace:
+      'this.deadline = { renew() {}, end() {} };\n    this.gate = new QuorumGate({\n      ...common, quorum: { quorate: true },',
     properties: ONE_OWNER,
     runs: 'applications',
   },
