@@ -60,6 +60,12 @@ export interface Fencing {
    * @internal
    */
   readonly isProvisional?: boolean;
+  /**
+   * The nodes that this side has never met, and that an agent has fenced or is fencing. They may still run, as after fabric fencing.
+   *
+   * @internal
+   */
+  readonly startupVictims?: readonly number[];
   /** This node has been fenced and is still running, as after fabric fencing. It must stop its work. */
   readonly isExcluded: boolean;
   /**

@@ -1,3 +1,4 @@
+import type { Fencing } from '../base/fencing.js';
 import { formatRingId, type RingId } from '../base/ring.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { QuorateRing } from './branch-order.js';
@@ -80,7 +81,9 @@ export class StateTransfer<S> {
     const suffix = this.source.copies.transferBegins();
     if (lineage !== NO_STATE) lineage += suffix;
     this.provenance = { ...this.provenance, lineage };
-    const start = { ringId, members, lineage, encodeHello: () => this.encodeHello(ringId) };
+    // Read now, because the fence service may have merged its state by the time that the ring takes the hello.
+    const victims = [...(this.context.service?.<Fencing>('fence')?.startupVictims ?? [])];
+    const start = { ringId, members, lineage, encodeHello: () => this.encodeHello(ringId, victims) };
     const transfer = new RingTransfer(this.context, this.engine, this.source, start);
     this.phase = { name: 'transferring', transfer };
     // The hello goes at once, so that all lineages are usually known when the service's turn comes.
@@ -158,7 +161,7 @@ export class StateTransfer<S> {
     return this.wasQuorate && (this.provenance.lastQuorate !== undefined || this.context.quorum.isProvisional !== true);
   }
 
-  private encodeHello(ringId: RingId): Uint8Array {
+  private encodeHello(ringId: RingId, startupVictims: number[]): Uint8Array {
     const { engine } = this;
     const { lineage, since, lastQuorate } = this.provenance;
     const { sequence, resends, quorum } = this.source;
@@ -180,6 +183,7 @@ export class StateTransfer<S> {
       catchesUp: true,
       fetches: true,
       ranksByAge: true,
+      startupVictims,
       clients: engine.clients.byOwner.size,
       quorateSeq: lastQuorate?.seq ?? 0,
       quorateMembers: [...(lastQuorate?.members ?? [])],

@@ -132,6 +132,13 @@ export class DomainState {
     return !this.history.some(({ kind }) => kind === 'failed' || kind === 'fenced');
   }
 
+  /** See `Fencing.startupVictims`. */
+  get startupVictims(): number[] {
+    const isHit = ({ state, lastFence, case: one }: NodeRecord): boolean =>
+      state === 'fenced' ? lastFence?.how === 'agent' : one?.attempt !== undefined;
+    return [...this.records].flatMap(([nodeId, record]) => (record.run === 0 && isHit(record) ? nodeId : []));
+  }
+
   get cases(): [nodeId: number, Case][] {
     return [...this.records].flatMap(([nodeId, record]) => (record.case ? [[nodeId, record.case]] : []));
   }

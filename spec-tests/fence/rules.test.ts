@@ -141,23 +141,31 @@ describe('fence: the rules', () => {
     expect([world.switches.length, world.engine(3).mayStartWork]).to.deep.equal([1, true]);
   });
 
-  for (const when of ['during', 'after']) {
-    it(`does not readmit a running node that it first meets ${when} its startup fencing`, async () => {
+  for (const [when, restarted, victim] of [
+    ['during', 1, 2],
+    ['after', 1, 2],
+    ['during', 2, 1],
+    ['after', 2, 1],
+  ] as const) {
+    it(`does not readmit running node ${victim}, which it first meets ${when} its startup fencing`, async () => {
       const fence = (id: number) => [methods([device('fabric', { port: `${id}`, action: 'off' })])];
       const world = await FenceCluster.started({ nodes: 2, hasQuorum: false, fence, daemon: { startup_wait: '6' } });
-      await world.shutDown(1);
+      await world.shutDown(restarted);
       world.cluster.partition([1], [2]);
-      world.start(1);
+      world.start(restarted);
       world.behaviour = ({ action }) => (action === 'off' ? 'late' : 'works');
-      await world.until(() => world.cutOff.has(2), 'the attempt');
-      if (when === 'after') await state(world, 2)('fenced');
+      await world.until(() => world.cutOff.has(victim), 'the attempt');
+      if (when === 'after') await state(world, victim, restarted)('fenced');
       world.cluster.partition();
       await world.cluster.run(30_000);
-      expect(words(world)).to.deep.equal(['1: fabric off 2']);
-      expect([world.engine(1).stateOf(2), world.engine(2).mayStartWork]).to.deep.equal(['fenced', false]);
-      await world.shutDown(2);
-      world.start(2);
-      await state(world, 2)('member');
+      expect(words(world)).to.deep.equal([`${restarted}: fabric off ${victim}`]);
+      expect([world.engine(restarted).stateOf(victim), world.engine(victim).mayStartWork]).to.deep.equal([
+        'fenced',
+        false,
+      ]);
+      await world.shutDown(victim);
+      world.start(victim);
+      await state(world, victim, restarted)('member');
     });
   }
 
