@@ -104,12 +104,12 @@ describe('two nodes that have restarted out of reach of the third', () => {
     expect(lines.join('\n')).to.include('without the last changes of node 3, because it is fenced');
   });
 
-  it('go on when an operator says that it is off', async () => {
+  it('go on when an operator tells one of them that it is off', async () => {
     await create(1, 'lost');
     await restart();
     cluster.powerOff(3);
     expect(cluster.node(1).authority.acknowledge(3)).to.equal(undefined);
-    expect(await cluster.settled(read(1))).to.equal('NOT_EXIST');
+    for (const node of [2, 1]) expect(await cluster.settled(read(node))).to.equal('NOT_EXIST');
   });
 
   it('go on waiting after another restart', async () => {

@@ -34,7 +34,7 @@ export function fileOf(setting: Setting): string {
 }
 
 /** A file for multicast. Only its node id differs between the hosts. */
-export function openaisConfOf({ rule, size }: Setting, node: number): string {
+export function openaisConfOf({ rule, size }: Pick<Setting, 'rule' | 'size'>, node: number): string {
   const network = { ringnumber: '0', bindnetaddr: simulatedAddress(node), mcastaddr: '239.255.7.7', mcastport: '5405' };
   const totem: ClusterElement = [
     'totem',

@@ -79,7 +79,10 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
   /** The operator says that a node is off. Returns the reason if that is refused. */
   acknowledge(nodeId: number): string | undefined {
     const { sources } = this;
-    if (!this.votersUnder(sources.rules()).includes(nodeId)) return 'it is not a node of this cluster';
+    const { votes } = sources.rules();
+    // Without a nodelist, a service may know a node from its disk that this daemon has never seen.
+    if (votes.size > 0 ? !votes.has(nodeId) : !Number.isInteger(nodeId) || nodeId < 1)
+      return 'it is not a node of this cluster';
     if (!this.absences.record(nodeId, 'operator')) return 'it is on the ring';
     sources.log.log('warning', `Node ${nodeId} counts as fenced on node ${sources.nodeId}, as an operator has asked`);
     return undefined;

@@ -1,5 +1,6 @@
 import type { Timer } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
+import type { Fencing } from '../../base/fencing.js';
 import { nodeList } from '../../base/node-list.js';
 import { authorityOf, type Authority } from '../../host/authority/authority.js';
 import type { PluginContext } from '../../host/plugin.js';
@@ -157,15 +158,13 @@ export class ServiceQuorum {
 
   /** Ends the wait for absent nodes, on all members. Returns the reason if it refuses. */
   acceptLoss(): string | undefined {
-    const { awaited, context } = this;
+    const { awaited } = this;
     const snapshots = this.listener.snapshots();
     if (snapshots?.acceptLoss() === true) return undefined;
     if (snapshots?.obstacle !== undefined) return snapshots.obstacle;
     if (!this.isRequired || awaited.length === 0) return 'it waits for no node';
     if (!this.authority.mayDecide) return this.authority.obstacle ?? 'the ring is still forming; repeat the command';
-    this.acceptedSeq = this.ring!.lost!.seq;
-    // The other members learn of it from the hello.
-    context.synchronizeAgain?.();
+    this.accept(this.ring!.lost!);
     return undefined;
   }
 
@@ -278,7 +277,10 @@ export class ServiceQuorum {
       else this.close();
       return this.checkLater();
     }
-    if (!ring.hasServed) this.logLoss(ring);
+    if (!ring.hasServed) {
+      this.logLoss(ring);
+      this.shareAcknowledgement(ring);
+    }
     this.serves(ring);
     this.witnessed.set(ring.isUsed || this.listener.isTouched() ? ring.record : undefined);
     if (!ring.hasState || this.confirmation === 'sent') return;
@@ -297,6 +299,20 @@ export class ServiceQuorum {
   private checkLater(): void {
     this.timer.start(this.pollMs);
     this.pollMs = Math.min(POLL_MS.last, 1.25 * this.pollMs);
+  }
+
+  /** The other members learn of it from the hello. */
+  private accept({ seq }: LostRing): void {
+    this.acceptedSeq = seq;
+    this.context.synchronizeAgain?.();
+  }
+
+  /** Without the fence service, `chorale fence ack` reaches only one node. */
+  private shareAcknowledgement({ lost, record }: CurrentRing): void {
+    if (lost?.hasData !== true || lost.isAccepted || record.members.length === 1) return;
+    const fencing = this.context.service?.<Fencing>('fence');
+    if (lost.absent.some((node) => this.authority.isFenced(node) && fencing?.stateOf(node) !== 'fenced'))
+      this.accept(lost);
   }
 
   private logLoss({ lost }: CurrentRing): void {

@@ -6,6 +6,7 @@ import { treeLines } from '../../../plugins/amf/cli/tree-lines.js';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import type { AmfTree } from '../../../plugins/amf/index.js';
 import { plainStyle } from '../../../core/command/style.js';
+import { openaisConfOf } from '../../whole/configuration.js';
 
 const PROGRAM = { components: { web: { command: '/opt/web' } } };
 const AGENT = { components: { db: { agent: 'lsb:db', commandTimeout: 2000 } } };
@@ -16,6 +17,7 @@ interface Setup {
   readonly totem?: string;
   readonly sections?: string;
   readonly nodes?: number;
+  readonly hasNodelist?: boolean;
 }
 
 describe('AMF without the fence service: a lost node', function () {
@@ -38,15 +40,20 @@ describe('AMF without the fence service: a lost node', function () {
       cluster.nodeIds.filter((other) => other !== id),
     );
 
-  async function start(application: object, { totem = '', sections = PROVIDER, nodes = 3 }: Setup = {}): Promise<void> {
+  async function start(
+    application: object,
+    { totem = '', sections = PROVIDER, nodes = 3, hasNodelist = true }: Setup = {},
+  ): Promise<void> {
     const ids = Array.from({ length: nodes }, (_, at) => at + 1);
     const list = ids.map((id) => `node {\nname: n${id}\nnodeid: ${id}\nring0_addr: 192.0.2.${id}\n}\n`).join('');
     const ring = `totem {\nversion: 2\ncluster_name: shop\nsecauth: off\n${totem}\n}\nnodelist {\n${list}}\n`;
     cluster = await SimulatedCluster.fromConfiguration(`${ring}${sections}service {\nname: chorale/amf\n}\n`);
     [mounted, stuck] = [new Set(), new Set()];
-    const shop = { nodes: ids.map((id) => `n${id}`), ...application };
+    const shop = { nodes: ids.map((id) => (hasNodelist ? `n${id}` : `${id}`)), ...application };
     for (const id of ids) {
       const machine = cluster.machine(id);
+      if (!hasNodelist)
+        machine.configuration = openaisConfOf({ rule: 'no_provider', size: nodes }, id).replace('10.0.0.', '192.0.2.');
       machine.install('/opt/web', () => undefined);
       machine.install('/etc/init.d/db', (script) => {
         const [action] = script.command.arguments!;
@@ -172,6 +179,18 @@ describe('AMF without the fence service: a lost node', function () {
       cluster.node(2).authority.acknowledge(1);
       expect(await failover()).to.be.below(1000);
     });
+
+  it('takes that acknowledgement without a nodelist, on a daemon that has never seen the node', async () => {
+    await start(AGENT, { sections: '', hasNodelist: false });
+    for (const id of cluster.nodeIds) cluster.powerOff(id);
+    mounted.clear();
+    await cluster.start(2, 3);
+    await watch(60_000);
+    expect(warningOn(2)).to.contain('chorale fence ack');
+    expect(cluster.node(3).authority.acknowledge(0)).to.equal('it is not a node of this cluster');
+    expect(cluster.node(3).authority.acknowledge(1)).to.equal(undefined);
+    await failover();
+  });
 
   it('keeps them across a restart of all other daemons', async () => {
     await start(AGENT);
