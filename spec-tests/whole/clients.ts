@@ -9,6 +9,7 @@ import { CheckpointWriters } from './checkpoint-writers.js';
 import { Effects } from './effects.js';
 import { LastingPrograms } from './lasting-programs.js';
 import { OrderedClients } from './ordered-clients.js';
+import { Property } from './properties.js';
 
 const CHECK_MS = 250;
 
@@ -109,7 +110,9 @@ export class Clients implements WorkloadCluster {
     const { durable, writers } = this;
     return [
       ...this.unservedOn(this.world.hosts, since),
-      !this.effects.hasCompletedAllBefore(since) && 'the results of effects',
+      !this.world.isWaived?.(Property.EFFECT_RESULT) &&
+        !this.effects.hasCompletedAllBefore(since) &&
+        'the results of effects',
       durable.holder === undefined && 'the leader',
       writers.writtenAt < since && "the checkpoint's lock",
     ].flatMap((text) => text || []);

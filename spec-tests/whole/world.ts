@@ -1,5 +1,6 @@
 import type { SimulatedProcess } from 'chorale/testing';
 import { messageOf } from '../../core/base/errors.js';
+import { acceptLoss } from '../../core/daemon/accept-loss.js';
 import type { QuorumEngine } from '../../core/services/quorum/engine.js';
 import { type MachineCluster, configure } from '../../core/sim/configured/cluster.js';
 import type { SimDaemon } from '../../core/sim/configured/daemon.js';
@@ -9,6 +10,7 @@ import { Host } from '../fence/search/host.js';
 import { Property as Fencing } from '../fence/search/properties.js';
 import { QuickCluster } from '../fence/search/quick-cluster.js';
 import { type Log, World } from '../fence/search/world.js';
+import { Property as Procedures } from '../procedures/simulated/properties.js';
 import { unequalDistances } from '../sim/cluster-run.js';
 import { PROGRAM, SECOND } from './amf-operator.js';
 import { Clients } from './clients.js';
@@ -22,6 +24,14 @@ const POLL_MS = 250;
 const SERVICE_MS = 120_000;
 const LOSS_MS = 6000;
 const AGENT_MS = 200;
+const NEED_ALL_CHANGES: readonly string[] = [
+  Procedures.DURABLE,
+  Procedures.MEMORY,
+  Property.DEPLOYED,
+  Property.UNIQUE,
+  Property.EFFECT_ONCE,
+  Property.EFFECT_RESULT,
+];
 
 /** Promises settle before any time passes, because a late client would hide a wrong order. */
 class ExactCluster extends QuickCluster {
@@ -51,6 +61,7 @@ export class WholeWorld extends World<WholeHost> {
   readonly operator: Operator;
   private readonly serving = new ServingRing(this);
   private changedAt = 0;
+  private hasAcceptedLoss = false;
   private hasFormed!: () => void;
   /** New nodes without a nodelist cannot know of each other, so their programs start when they have met. */
   readonly programsMayStart = new Promise<void>((resolve) => {
@@ -122,6 +133,28 @@ export class WholeWorld extends World<WholeHost> {
     return unserved;
   }
 
+  override givesUp(absent: Host): void {
+    this.hasAcceptedLoss ||= this.host(absent.id).hasGoneOnAlone;
+  }
+
+  /** Only half of a pair, or a ring with a new disk, may have to wait for a host that is off. */
+  override acceptLosses({ id, daemon, ring }: Host): void {
+    const { authority, host } = daemon!.node;
+    const absent = this.hosts.filter((one) => !ring.includes(one));
+    const hasNewDisk = ring.some((one) => one.hasNewDisk);
+    if (this.hosts.length !== 2 && !hasNewDisk) return;
+    if (!authority.obstacle?.includes('chorale accept-loss') || !daemon!.mayStartWork) return;
+    if (this.setting.method === 'none' && absent.some(({ hasPower }) => hasPower)) return;
+    this.note(`accept-loss on ${id}`);
+    this.hasAcceptedLoss ||= hasNewDisk;
+    for (const one of absent) this.givesUp(one);
+    for (const { name, durability } of host.services) if (durability) acceptLoss(host, name).catch(() => undefined);
+  }
+
+  override isWaived(property: string): boolean {
+    return this.hasAcceptedLoss && NEED_ALL_CHANGES.includes(property);
+  }
+
   override async verify(): Promise<void> {
     if (await this.awaitService()) await this.cluster.settled(this.clients.verify());
   }
@@ -161,6 +194,8 @@ export class WholeWorld extends World<WholeHost> {
 /** A host whose daemon boots from its file, and runs installed agents through the process helper. */
 class WholeHost extends Host {
   process: SimDaemon | undefined;
+  /** It has last had authority on a ring of its own. */
+  hasGoneOnAlone = false;
   private hasSecond = false;
   private isStarting = false;
 
@@ -217,6 +252,10 @@ class WholeHost extends Host {
     // A loss of quorum may last only for one synchronization.
     (daemon.node.host.service('quorum')!.engine as QuorumEngine).onReport(({ quorate }) => {
       if (!quorate) clients.effects.hostFailed(this);
+    });
+    const { node } = daemon;
+    node.authority.viewFor({ run: (_, listener) => listener(), onEnd: () => undefined }).follow(() => {
+      if (node.authority.mayDecide) this.hasGoneOnAlone = node.members.length === 1;
     });
     void this.world.programsMayStart.then(() => (this.daemon === daemon ? clients.begin(this, ended) : undefined));
     await ended;

@@ -54,6 +54,7 @@ export class Checker implements Observer {
   }
 
   violate(property: Violation['property'], text: string): void {
+    if (this.world.isWaived?.(property) === true) return;
     this.world.note(`VIOLATION of "${property}": ${text}`);
     this.violation ??= { property, text: `${text}, at ${Math.round(this.world.now)} ms` };
   }

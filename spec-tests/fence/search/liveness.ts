@@ -12,7 +12,7 @@ const RETURN_MS = 180_000;
 /** A cluster that does not change for this time is at rest: the first if nothing is left to do, and otherwise the second. */
 const IDLE_MS = 3000;
 const BLOCKED_MS = 10_000;
-/** Without fencing, the operator switches the lost hosts off when the work has been missing for this time. */
+/** When the work has been missing for this time, the operator does what the status says. */
 const OPERATOR_MS = 30_000;
 /** Nodes that reboot each other never come to rest. */
 const LIMIT_MS = 2 * RETURN_MS;
@@ -34,8 +34,7 @@ export async function settle(world: World, checker: Checker): Promise<void> {
     if (unserved.length > 0) unservedMs += POLL_MS;
     if (unservedMs >= RETURN_MS - OPERATOR_MS)
       return checker.violate(Property.WORK_RETURNS, `${unserved.join(', ')}; ${world.describe()}`);
-    if (world.setting.method === 'none' && isOwed && owedMs >= OPERATOR_MS && unserved.length === 0)
-      for (const host of world.hosts) perform(world, 'ack', host);
+    if (isOwed && owedMs >= OPERATOR_MS && unserved.length === 0) followStatus(world);
     const before = state;
     state = world.describe();
     if (
@@ -67,6 +66,12 @@ export async function recover(world: World, checker: Checker): Promise<void> {
       host.takesCommands && host.isQuorate && host.isPortOpen && host.daemon!.mayStartWork;
     wholeMs = serverOf(world) !== undefined && world.hosts.every(isReady) ? wholeMs + POLL_MS : 0;
   }
+}
+
+function followStatus(world: World): void {
+  const { hosts, setting } = world;
+  if (setting.method === 'none') for (const host of hosts) perform(world, 'ack', host);
+  for (const host of hosts) if (host.takesCommands && host.isQuorate) world.acceptLosses?.(host);
 }
 
 function acceptLosses({ setting, hosts }: World, { daemon, ring }: Host): void {

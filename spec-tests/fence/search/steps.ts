@@ -37,6 +37,7 @@ const STEPS: Record<Exclude<Action, ProductAction>, (host: Host, world: World) =
     host.powerOff();
     for (const { daemon } of waiting.ring) if (daemon) daemon.mayPresumeOpenPort = true;
     const { acknowledged, node } = waiting.daemon!;
+    if (node.authority.obstacle?.includes('may be lost, run: chorale fence ack')) world.givesUp?.(host);
     if (world.setting.method === 'none') return void node.authority.acknowledge(host.id);
     command(world, waiting, async (client) => {
       await client.acknowledge(host.id);

@@ -105,6 +105,15 @@ export class World<H extends Host = Host> {
   /** The clients that may expect service with the present faults, and have had none since the last of them. */
   unservedClients?(): string[];
 
+  /** The operator gives up the changes that this host may have made alone. */
+  givesUp?(absent: Host): void;
+
+  /** The operator runs each `accept-loss` that the status of this host names. */
+  acceptLosses?(on: Host): void;
+
+  /** The operator has asked for a loss that breaks this property. */
+  isWaived?(property: string): boolean;
+
   /** Runs when all hosts are repaired. */
   verify?(): Promise<void>;
 }
