@@ -1,5 +1,6 @@
 import type { Fencing } from '../base/fencing.js';
 import { formatRingId, type RingId } from '../base/ring.js';
+import { authorityOf } from '../host/authority/authority.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { QuorateRing } from './branch-order.js';
 import type { CopyCheck } from './comparison/copy-check.js';
@@ -106,8 +107,9 @@ export class StateTransfer<S> {
     const result = this.current!.result();
     const { ringId, members, rejoined } = result;
     const hellos = [...result.hellos.values()];
-    // All members must compute the same time, so they take it from the hellos.
-    const quorateFrom = this.wasQuorate ? earliest(hellos.map(({ now }) => now)) : undefined;
+    // All members must compute the same time, so they take it from the hellos. The authority of this ring is not known yet.
+    const { provider } = authorityOf(this.context);
+    const quorateFrom = (provider.wasQuorate ?? provider.quorate) ? earliest(hellos.map(({ now }) => now)) : undefined;
     if (rejoined?.nodes.includes(this.context.nodeId) === true) this.setAside = this.provenance;
     this.provenance = {
       lineage: formatRingId(ringId),

@@ -1,5 +1,6 @@
 import { deepEqual, equal, ok, rejects, throws } from 'node:assert/strict';
 import type { Plugin } from 'chorale/sdk';
+import { acceptLoss } from '../../core/daemon/accept-loss.js';
 import { keepingStates, statesToKeep } from '../../core/host/restart-state.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
@@ -16,6 +17,7 @@ class ExceptionsRun extends ClusterRun {
   readonly cluster: SimulatedCluster;
   readonly random: Random;
   readonly corrected: Plugin;
+  readonly requiresQuorum: boolean;
   fails: (hook: string, nodeId: number) => boolean = () => false;
 
   constructor(
@@ -23,7 +25,7 @@ class ExceptionsRun extends ClusterRun {
     private readonly scenario: (run: ExceptionsRun) => Promise<void>,
   ) {
     super();
-    const requireQuorum = seed % 2 === 0;
+    const requireQuorum = (this.requiresQuorum = seed % 2 === 0);
     this.random = new Random(seed, 'exceptions');
     this.corrected = tagsPlugin({ requireQuorum });
     this.cluster = new (requireQuorum ? UnleasedCluster : MinimalCluster)({
@@ -148,6 +150,8 @@ export const EXCEPTIONS: Readonly<Record<string, (run: ExceptionsRun) => Promise
   async 'a node that has started empty does not replace a kept state'(run) {
     await run.poison(1);
     await run.restart([2, 3], undefined, false);
+    // An engine that requires quorum waits for the state of node 1.
+    if (run.requiresQuorum) await run.cluster.settled(acceptLoss(run.cluster.node(2).host, 'tags'));
     for (let calls = 0; calls < 20; calls++) await run.add(3, 'b');
     await run.restart([2]);
     await run.restart([1]);
