@@ -234,6 +234,8 @@ describe("the move of a node's data out of Corosync's directory", () => {
         ['btrfs', UNNAMED],
         ['overlay', NAMED, UNNAMED],
         ['overlay', NAMED, EMPTY_DIR],
+        // The host has mounted a file system at /var/lib/docker/volumes.
+        ['overlay', '/chorale/_data ext4', `/${'5e'.repeat(32)}/_data ext4`],
         ['ext4', NAMED, '/ tmpfs'],
       ];
       for (const [root, corosync, chorale] of cases)

@@ -121,8 +121,8 @@ function outlasts(one: string, other: string, { mounts, isContainer }: Storage):
     const { point = '', root = '', type = '' } = mountOf(path, mounts) ?? {};
     if (/^(tmpfs|ramfs|rootfs)$/.test(type) || (point === '/' && (isContainer || type.includes('overlay'))))
       return Lifetime.BOOT_OR_CONTAINER;
-    // An image's VOLUME gets such a directory if the operator mounts nothing there.
-    return /\/volumes\/[0-9a-f]{64}\b|\/kubernetes\.io~empty-dir\//.test(root)
+    // An image's VOLUME gets such a directory if the operator mounts nothing there. The volumes may have a file system of their own.
+    return /(^|\/volumes)\/[0-9a-f]{64}\b|\/kubernetes\.io~empty-dir\//.test(root)
       ? Lifetime.UNNAMED_VOLUME
       : Lifetime.DISK;
   };
