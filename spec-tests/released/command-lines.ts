@@ -13,5 +13,6 @@ export function readCommandLines(program: Command, before = ''): CommandLines {
     ),
   ];
   const below = program.commands.map((command) => readCommandLines(command, `${name} `));
-  return Object.assign({ [name]: own }, ...below) as CommandLines;
+  const aliases = program.aliases().map((alias) => ({ [`${before}${alias}`]: own }));
+  return Object.assign({ [name]: own }, ...aliases, ...below) as CommandLines;
 }

@@ -16,9 +16,11 @@ export const keepsResult = <Result>(stored: StoredResult<Result>): Result => sto
 const COMPILED =
   /^(defineService|Handlers|ServiceClient|Service(Definition|Description) (changes|reads|timers|migrate)|ServiceContext timers|FaultRunOptions (services|workload))\b/;
 
-/** Types of properties that were replaced by one that promises more. */
-const NARROWER: Readonly<Record<string, string>> = {
+/** Types that were replaced by a compatible one: a property's promises more, and that of options accepts more. */
+const COMPATIBLE: Readonly<Record<string, string>> = {
   'Operation<Q, R>': 'Operation<Q, R> & { readonly isLocal?: true; }',
+  "Omit<StartNodeOptions, 'services'> & { readonly services?: readonly (string | URL)[]; }":
+    "Omit<StartNodeOptions, 'services' | 'stateDir'> & { readonly services?: readonly (string | URL)[]; readonly stateDir?: string | false; }",
 };
 
 /** Types that now refuse a promise. spec-tests/sdk/synchronous-types.ts shows that synchronous code still compiles. */
@@ -60,7 +62,7 @@ function missing(name: string, released: Shape, today: Shape): string[] {
     const now = today[part];
     if (now === undefined) return true;
     if (now === type || now === SYNCHRONOUS[type] || COMPILED.test(`${name} ${part}`)) return false;
-    if (!isArgument(part)) return now !== NARROWER[type];
+    if (!isArgument(part)) return now !== COMPATIBLE[type];
     if (type === '?') return !mayBeMissing(now); // Its type was inferred from its default.
     return now !== `?${type}`;
   });
