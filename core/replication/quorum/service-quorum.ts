@@ -307,7 +307,7 @@ export class ServiceQuorum {
     this.context.synchronizeAgain?.();
   }
 
-  /** Without the fence service, `chorale fence ack` reaches only one node. */
+  /** Without the fence service, an operator's acknowledgement reaches only one node. */
   private shareAcknowledgement({ lost, record }: CurrentRing): void {
     if (lost?.hasData !== true || lost.isAccepted || record.members.length === 1) return;
     const fencing = this.context.service?.<Fencing>('fence');
