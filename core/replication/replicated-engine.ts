@@ -289,6 +289,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return this.#quorum?.isRequired === true;
   }
 
+  /** @internal `requireQuorum` keeps all requests waiting. */
+  protected get awaitsQuorum(): boolean {
+    return this.#quorum?.isOpen === false;
+  }
+
   /** @internal The warnings of `requireQuorum`. */
   get quorumConditions(): Condition[] {
     return this.#quorum?.conditions ?? [];

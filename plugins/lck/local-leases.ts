@@ -63,7 +63,9 @@ export class LocalLeases {
 
   hasRunOut(owner: OwnerId): boolean {
     const lessee = this.lessees.get(owner);
-    return lessee !== undefined && !lessee.isSuspended && lessee.until < this.options.clock.now();
+    if (lessee === undefined || lessee.until >= this.options.clock.now()) return false;
+    // A suspended holder reports the end of its lease itself, but that request may be waiting.
+    return !lessee.isSuspended || this.options.holdsRequests();
   }
 
   acknowledged(owner: OwnerId, clientMs: number): void {
