@@ -55,6 +55,31 @@ describe('retained checkpoints, retained events and persistent queues', () => {
       expect(await contents(cluster, 2)).to.equal(FILLED);
     });
 
+    it('a stop at once, and a crash of the node that passes its large snapshot on', async () => {
+      using cluster = await filled(3);
+      const { simulated, lines } = cluster;
+      await cluster.on(1, (programs) => programs.writeLarge('L'));
+      await cluster.stop(1, 2, 3);
+      await simulated.start();
+      const hasDiscarded = (): boolean => lines.some((line) => line.includes('ckpt on node 2 discards'));
+      await simulated.until(hasDiscarded, 'the end of the second snapshot');
+      simulated.crash(1);
+      expect(await simulated.settled(read(cluster, 2))).to.equal('kept');
+    });
+
+    it('a stop at once, and a crash of the node that has loaded its large snapshot', async () => {
+      using cluster = await filled(3);
+      const { simulated, lines } = cluster;
+      await cluster.on(1, (programs) => programs.writeLarge('L'));
+      await cluster.stop(1, 2, 3);
+      await simulated.start();
+      await simulated.until(() => lines.some((line) => line.includes('ckpt on node 1 has loaded')), 'the load');
+      await simulated.until(() => simulated.node(2).state === 'operational', 'the ring');
+      await simulated.run(8);
+      simulated.crash(1);
+      expect(await simulated.settled(read(cluster, 2))).to.equal('kept');
+    });
+
     for (const order of ['123', '132', '213', '231', '312', '321']) {
       it(`a stop in turn, and a start in the order ${order}`, async () => {
         using cluster = await filled(3);

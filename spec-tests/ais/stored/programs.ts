@@ -31,6 +31,16 @@ export class Programs {
     return checkpoint;
   }
 
+  /** Too large for a transfer within synchronization. */
+  async writeLarge(name: string): Promise<void> {
+    await using ckpt = await new CkptLibrary(this.options()).initialize({}, B_01_01);
+    const [maxSections, maxSectionSize] = [20, 100_000];
+    const sizes = { maxSections, maxSectionSize, checkpointSize: maxSections * maxSectionSize };
+    const checkpoint = await ckpt.checkpointOpen(name, { ...A1, ...sizes, retentionDuration: END }, RWC, END);
+    for (let at = 0; at < maxSections; at++)
+      await checkpoint.sectionCreate({ sectionId: `s${at}` }, new Uint8Array(maxSectionSize));
+  }
+
   async read(name: string): Promise<string> {
     await using ckpt = await new CkptLibrary(this.options()).initialize({}, B_01_01);
     const checkpoint = await ckpt.checkpointOpen(name, null, 1, END).catch(orNone('NOT_EXIST'));
