@@ -130,6 +130,21 @@ export class DurableRun extends ClusterRun {
     this.isCalm = true;
     await diskEpisode(this, random.shuffled(nodeIds));
     await this.recover(`after the episode ${diskEpisode.name}`);
+    if (this.violations.length === 0) await this.losePowerDuringWrites();
+  }
+
+  /** Random faults seldom tear the last block on most disks at once. */
+  private async losePowerDuringWrites(): Promise<void> {
+    const { cluster, nodeIds } = this;
+    for (const node of nodeIds) {
+      const { volume } = cluster.disk(node);
+      volume.latencyMs = 20;
+      volume.losesPower = true;
+    }
+    void this.append(cluster.client(1), 2000);
+    await cluster.run(this.random.uniform(2, 15));
+    for (const node of nodeIds) this.crash(node);
+    await this.recover('after a power loss during writes');
   }
 
   /** Every running node gets a burst of calls, when the faults so far have had their effect. */
