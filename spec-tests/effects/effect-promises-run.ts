@@ -338,17 +338,17 @@ async function attemptLimits(world: EffectWorld): Promise<void> {
   const { cluster } = world;
   const run = ({ attempt }: Attempt) =>
     Promise.reject(attempt === 11 ? new PermanentError('no') : attempt > 11 ? 'again' : { status: 503 });
-  await world.deploy({ plain: { run }, endless: { run, attempts: Infinity, maxBackoffMs: 40 } });
-  await world.start('plain', 'plain');
+  await world.deploy({ limited: { run, attempts: 5 }, endless: { run, maxBackoffMs: 40 } });
+  await world.start('limited', 'limited');
   await world.start('endless', 'endless');
   await cluster.run(1500);
   const promise = 'the attempts follow their limits';
   world.expect(
     promise,
-    ['plain', 'endless'].map((key) => world.attemptsOf(key).length),
+    ['limited', 'endless'].map((key) => world.attemptsOf(key).length),
     [5, 11],
   );
-  world.expect(promise, await world.outcomes(), { endless: 'PermanentError: no', plain: '{"status":503}' });
+  world.expect(promise, await world.outcomes(), { endless: 'PermanentError: no', limited: '{"status":503}' });
 }
 
 async function operator(world: EffectWorld): Promise<void> {
