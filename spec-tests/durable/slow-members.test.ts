@@ -22,7 +22,8 @@ describe('a member with a bad line', () => {
   for (const seed of [1, 2]) {
     it(`does not count as silent at 30 % loss, so that the others' writes avoid the ring, with seed ${seed}`, async () => {
       const nodes = [1, 2, 3, 4, 5];
-      const cluster = new FaultyCluster({ nodes, seed });
+      // The comparison of the copies would take minutes for these thousands of writes, and is not the subject.
+      const cluster = new FaultyCluster({ nodes, seed, checkServices: false });
       cluster.start();
       await cluster.formed(...nodes);
       let longestMs = 0;
