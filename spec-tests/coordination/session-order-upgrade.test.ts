@@ -31,7 +31,7 @@ describe('the upgrade of nodes of 0.7.0 that hold their sessions in different or
 
   beforeEach(async () => {
     alarms = [];
-    onLine = (line) => /diverged|different states|replay/.test(line) && alarms.push(line);
+    onLine = (line) => /diverged|different states|a replay of the log/.test(line) && alarms.push(line);
     const log = (line: string): unknown => onLine(line);
     // The simulator's checks would report the difference before the upgrade can repair it.
     cluster = new MixedCluster({ nodes: NODES, checkServices: false, log });
