@@ -295,7 +295,9 @@ export class ObservedCopy<S> {
   private loadOwnSnapshot(snapshot: ReadSnapshot<S>, adopts: boolean): void {
     const { port, isPlugin } = this.options;
     const original = port.state();
-    const loaded = this.load(this.readStored());
+    const stored = this.readStored();
+    this.history.loaded(stored);
+    const loaded = this.load(stored);
     const copy = this.read(loaded);
     const comparison = new StructureComparison(original, loaded);
     if (

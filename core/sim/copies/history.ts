@@ -4,6 +4,8 @@ import type { ReadSnapshot } from './snapshot.js';
 /** A node that is further behind, as in a long replay, is not compared until it has come closer. */
 const MAX_RESULTS = 5000;
 const MAX_KEPT_COST = 32 * 1024 * 1024;
+/** The records that only a stored snapshot has count this little, so that a short history does not make samples rare. */
+const STORED_WEIGHT = 1 / 16;
 
 /** The effects of an entry on one node. */
 export interface EntryResult<S> {
@@ -30,6 +32,8 @@ export class ServiceHistory<S> {
   private credit = 0;
   /** An estimate of the next snapshot's. */
   private cost = 0;
+  /** A sample also loads the stored records. Those of the map include the changes for its watches, and can be far more. */
+  private storedCost = 0;
 
   /** @param costPerEntry the bytes of snapshots that are read for each entry. A larger state is compared less often */
   constructor(private readonly costPerEntry: number) {}
@@ -47,9 +51,13 @@ export class ServiceHistory<S> {
   takeSample(entryBytes: number, weight: number): boolean {
     this.cost += entryBytes;
     this.credit += weight * this.costPerEntry;
-    if (this.credit < this.cost) return false;
+    if (this.credit < Math.max(this.cost, STORED_WEIGHT * this.storedCost)) return false;
     this.credit = 0;
     return true;
+  }
+
+  loaded({ cost }: ReadSnapshot<S>): void {
+    this.storedCost = cost;
   }
 
   add(position: string, result: EntryResult<S>): void {
