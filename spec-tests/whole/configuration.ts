@@ -51,7 +51,7 @@ function initFileOf({ size, hasLeases }: Setting): string {
   return hasLeases ? text : text.replace(/host_timeout: \d+/, '');
 }
 
-/** What `pcs cluster setup` writes, with the services added by hand. */
+/** The file that `pcs cluster setup` writes, with the services added by hand. */
 function pcsFileOf(setting: Setting): string {
   const nodes = nodesOf(setting).map((node): ClusterElement => [
     'node',
