@@ -32,6 +32,7 @@ export type { Spelling } from '../migrations/files/plugins.js';
 export { isReleasedFailure } from '../migrations/log-rules/recorded-texts.js';
 export { AgreedLimits, defaultCapacity } from '../replication/agreed-limits.js';
 export type { ServiceCapacity } from '../replication/agreed-limits.js';
+export { isFixedMajority } from '../host/authority/fixed-majority.js';
 export { MARGIN, NOTICE_MS, holderLeaseMs } from '../host/authority/lease-times.js';
 export { checkNameRight } from '../replication/name-rights.js';
 export type { RejoinRules } from '../replication/quorum/rejoin.js';

@@ -6,7 +6,7 @@ import {
   type PluginContext,
   type RingContact,
 } from 'chorale/sdk/engine';
-import { MARGIN, NOTICE_MS, holderLeaseMs } from 'chorale/sdk/internal';
+import { MARGIN, NOTICE_MS, holderLeaseMs, isFixedMajority } from 'chorale/sdk/internal';
 
 /** A satellite keeps a link that is silent for up to four heartbeats, however quickly the ring detects failures. */
 const MIN_SATELLITE_LEASE_MS = 5000;
@@ -62,7 +62,10 @@ export class LeaseTimes {
     return new TextEncoder().encode(JSON.stringify({ ...fieldsOf(announcement), lease_ms: this.lengthMs(false) }));
   }
 
-  membersLeft(): void {
+  membersLeft(survivors: readonly number[]): void {
+    // The survivors have been on no other ring. If they are a majority, the holders need not outlast the synchronization unconfirmed.
+    const rules = this.context.cluster?.rules();
+    if (this.doubt === undefined && rules !== undefined && isFixedMajority(survivors, rules)) return;
     // An activated ring without quorum has no holders left.
     if (this.doubt?.isActivated !== false) this.doubt = { confirmedAt: this.contact.confirmedAt(), isActivated: false };
   }

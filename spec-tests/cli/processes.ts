@@ -76,6 +76,8 @@ export interface Settings {
   readonly system?: readonly string[];
   /** Lines of the quorum section; missing: there is none. */
   readonly quorum?: readonly string[];
+  /** Lines of the ais section; missing: there is none. */
+  readonly ais?: readonly string[];
   /** Names of service sections. */
   readonly services?: readonly string[];
 }
@@ -145,6 +147,7 @@ export class TestCluster {
       section('logging', ['to_stderr: yes', 'to_syslog: no', 'timestamp: off', ...logging]),
       section('system', [...state, ...system]),
       ...(this.settings.quorum === undefined ? [] : [section('quorum', this.settings.quorum)]),
+      ...(this.settings.ais === undefined ? [] : [section('ais', this.settings.ais)]),
       ...(this.settings.services ?? []).map((name) => section('service', [`name: ${name}`])),
     ].join('\n');
     writeFileSync(this.configFile(id), `${text}\n`);

@@ -35,6 +35,13 @@ const PATIENCE = 60n * SA_TIME_ONE_SECOND;
 /** A ring that is whole for so long has come to rest: twice the token's timeout, and what forming one takes. */
 const REST_MS = 3000;
 
+const socketOf = (cluster: TestCluster, node: number): string => join(cluster.runDirectory, `choraled-n${node}.sock`);
+
+function lckOf(cluster: TestCluster, node: number, callbacks: Partial<LckCallbacks> = {}): Promise<Lck> {
+  const library = new LckLibrary(daemonBindings({ path: socketOf(cluster, node) }));
+  return library.initialize(callbacks, B_01_01, { dispatch: 'automatic' });
+}
+
 /** AIS services in real daemons on this host, named in corosync.conf, with clients over libqb's IPC. */
 describe('AIS services of real daemons', function () {
   this.timeout(180_000);
@@ -47,9 +54,8 @@ describe('AIS services of real daemons', function () {
   });
   after(() => cluster.close());
 
-  const path = (node: number): string => join(cluster.runDirectory, `choraled-n${node}.sock`);
-  const lckOn = (node: number, callbacks: Partial<LckCallbacks> = {}): Promise<Lck> =>
-    new LckLibrary(daemonBindings({ path: path(node) })).initialize(callbacks, B_01_01, { dispatch: 'automatic' });
+  const path = (node: number): string => socketOf(cluster, node);
+  const lckOn = (node: number, callbacks?: Partial<LckCallbacks>): Promise<Lck> => lckOf(cluster, node, callbacks);
 
   /** A process on a node that holds an exclusive lock; `kill` ends it at once. */
   async function holder(node: number, name: string, flags = 0): Promise<{ kill(): Promise<void> }> {
@@ -129,31 +135,6 @@ describe('AIS services of real daemons', function () {
     await lck.finalize();
   });
 
-  it('comes to rest after the pause of a node, with thousands of locks on one resource', async () => {
-    const lck = await lckOn(3);
-    const resource = await lck.resourceOpen('merge', ResourceOpenFlags.RESOURCE_CREATE, PATIENCE);
-    await Promise.all(Array.from({ length: 3000 }, () => resource.lock(PR, 0, 0n, PATIENCE)));
-    const [one, two] = cluster.daemons as [TestDaemon, TestDaemon];
-    const mark = one.log.all.length;
-    two.child.kill('SIGSTOP');
-    try {
-      await one.log.find(/Members left: 2/, mark);
-    } finally {
-      two.child.kill('SIGCONT');
-    }
-    await one.isWith(cluster, [1, 2, 3]);
-    const end = performance.now() + 60_000;
-    // Each merge took longer than the token may be away, so that the next one followed.
-    const rings = (): number => one.log.all.filter((line) => line.includes('A new membership')).length;
-    for (let seen = -1; seen !== rings(); await sleep(REST_MS)) {
-      expect(performance.now(), 'the ring forms again and again').to.be.below(end);
-      seen = rings();
-    }
-    const { lockStatus } = await resource.lock(EX, LockFlags.NO_QUEUE, 0n, PATIENCE);
-    expect(lockStatus, 'the locks are still held').to.equal(LockStatus.NOT_QUEUED);
-    await lck.finalize();
-  });
-
   // The last one: it leaves two nodes.
   daemonRow(['CLM-CHG-05', 'LCK-HA-01'], 'a killed node leaves the view, then its lock is granted', async () => {
     const last = new Map<number, ClusterChange>();
@@ -179,6 +160,43 @@ describe('AIS services of real daemons', function () {
     await eventually('the view without node 3 alone', () => left() === '3');
     await killed.kill();
     await clm.finalize();
+    await lck.finalize();
+  });
+});
+
+// With required quorum, a holder rightly loses its locks if a busy machine leaves its node out of the ring for a moment.
+describe('LCK of real daemons that serve in every partition', function () {
+  this.timeout(180_000);
+  let cluster: TestCluster;
+
+  before(async () => {
+    cluster = await TestCluster.make({ nodes: 3, services: ['chorale/lck'], ais: ['require_quorum: no'] });
+    await cluster.formed();
+  });
+  after(() => cluster.close());
+
+  it('comes to rest after the pause of a node, with thousands of locks on one resource', async () => {
+    const lck = await lckOf(cluster, 3);
+    const resource = await lck.resourceOpen('merge', ResourceOpenFlags.RESOURCE_CREATE, PATIENCE);
+    await Promise.all(Array.from({ length: 3000 }, () => resource.lock(PR, 0, 0n, PATIENCE)));
+    const [one, two] = cluster.daemons as [TestDaemon, TestDaemon];
+    const mark = one.log.all.length;
+    two.child.kill('SIGSTOP');
+    try {
+      await one.log.find(/Members left: 2/, mark);
+    } finally {
+      two.child.kill('SIGCONT');
+    }
+    await one.isWith(cluster, [1, 2, 3]);
+    const end = performance.now() + 60_000;
+    // Each merge took longer than the token may be away, so that the next one followed.
+    const rings = (): number => one.log.all.filter((line) => line.includes('A new membership')).length;
+    for (let seen = -1; seen !== rings(); await sleep(REST_MS)) {
+      expect(performance.now(), 'the ring forms again and again').to.be.below(end);
+      seen = rings();
+    }
+    const { lockStatus } = await resource.lock(EX, LockFlags.NO_QUEUE, 0n, PATIENCE);
+    expect(lockStatus, 'the locks are still held').to.equal(LockStatus.NOT_QUEUED);
     await lck.finalize();
   });
 });
