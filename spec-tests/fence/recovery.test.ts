@@ -2,6 +2,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { messageOf } from '../../core/base/errors.js';
+import type { CommandContext } from '../../core/command/command-io.js';
+import { recover } from '../../core/management/cli/recover.js';
 import { instancePath } from '../../core/protocol/socket-path.js';
 import { openFence, type FenceStatus } from '../../plugins/fence/index.js';
 import { TestCluster, type TestDaemon } from '../cli/processes.js';
@@ -31,6 +34,17 @@ describe('fence: chorale recover', function () {
     await eventually(what, async () => holds(await client.status()), 90_000).finally(() => client.close());
   }
 
+  async function recoverWithoutAnswer() {
+    const lines: string[] = [];
+    const context = {
+      io: { err: (line: string) => lines.push(line), out: () => undefined },
+      daemon: () => ({ socket: instancePath('n1', cluster.env) }),
+    } as unknown as CommandContext;
+    const planner = () => Promise.reject(new Error('no answer'));
+    const findPlanner = async (service: string) => (service === 'fence' ? planner : undefined);
+    return { lines, failure: await recover(['n1'], { yes: true }, context, findPlanner).catch(messageOf) };
+  }
+
   before(async () => {
     cluster = await TestCluster.make({ nodes: 3, quorum: ['provider: corosync_votequorum', 'wait_for_all: 1'] });
     writeFileSync(fileOf('agent'), AGENT, { mode: 0o755 });
@@ -45,7 +59,7 @@ describe('fence: chorale recover', function () {
   });
   after(() => cluster.close());
 
-  it('leaves a node off that its device reports as off, and goes on beside one that may still run only with --force', async () => {
+  it('leaves a node off that its device reports as off, and goes on beside one that may still run, or without an answer, only with --force', async () => {
     await until(
       'evidence',
       ({ mayStartWork, nodes }) => mayStartWork && nodes.every(({ methods }) => methods[0]!.evidence === 'on'),
@@ -57,6 +71,10 @@ describe('fence: chorale recover', function () {
     const refused = await cluster.command(1, 'recover', 'n1', '--yes');
     expect(refused.code).to.equal(1);
     expect(refused.stderr).to.match(/reports n2 as off.*nothing was changed.*--force/s);
+    await until('no quorum', ({ quorate }) => !quorate);
+    const unasked = await recoverWithoutAnswer();
+    expect(unasked.failure).to.match(/nothing was changed.*--force/);
+    expect(unasked.lines.at(-1)).to.match(/Service fence cannot be asked .*no answer/);
     await until('no quorum', ({ quorate }) => !quorate);
     const { code, stderr } = await cluster.command(1, 'recover', 'n1', '--yes', '--force');
     expect(code, stderr).to.equal(0);
