@@ -90,6 +90,8 @@ export class ConfigFile {
     const prepared = preparedPath(path, version);
     // First, because an entry beyond the file is ignored, while a file without its entry would pass for an edit by hand.
     await this.files.rename(`${prepared}.history`, `${path}.history`).catch(unlessMissing);
+    // After a crash, an older file must not pass for the replaced one. The rename below reports a failure.
+    await this.files.rm(`${path}.previous`, { force: true }).catch(() => undefined);
     await this.files.rename(prepared, path);
     await this.files.syncDirectory(dirname(path));
     try {
