@@ -39,6 +39,10 @@ describe('close()', () => {
     'a leader': (client) => client.lead('a', async () => void (await client.close())),
     'a leader that returns it': (client) => client.lead('a', async () => client.close()),
     'nested holders': (client) => failure(client.withLock('a', () => client.withLock('b', () => client.close()))),
+    'a holder with "await using"': async (client) => {
+      await using _lock = await client.lock('a');
+      await client.close();
+    },
     'an open job': (client) => loop(client, () => client.close()),
     'a job that is done': (client) => loop(client, (job) => job.done().then(() => client.close())),
     "a leader's job": (client) => client.lead('a', () => loop(client, () => client.close())),
@@ -85,6 +89,10 @@ describe('close()', () => {
 
   const WORK: Record<string, (client: Cluster, step: () => Promise<void>) => Promise<unknown>> = {
     'a lock': (client, step) => failure(client.withLock('a', step)),
+    'a lock of "await using"': async (client, step) => {
+      await using _lock = await client.lock('a');
+      await step();
+    },
     'a leadership': (client, step) => client.lead('a', step),
     'a job': (client, step) => loop(client, (job) => step().then(() => job.fail())),
   };

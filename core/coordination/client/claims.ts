@@ -24,6 +24,8 @@ export class Claim {
   id = 0;
   token = 0;
   isHeld = false;
+  /** The program is certain to release a lock that it has from `lock`, so `close` waits for that. */
+  isScoped = false;
   /** The cluster has answered the request, so only another holder can be in the way. */
   isAnswered = false;
   /** Why the lock was lost. */
@@ -118,6 +120,7 @@ export class Claims {
       if (claim.request.call !== call) continue;
       if (!claim.isHeld) this.fail(claim, closedError());
       else if (call !== 'lock') claim.controller.abort((claim.loss = lossOf(claim, 'the client was closed')));
+      else if (claim.isScoped) claim.controller.abort(closedError());
     }
   }
 

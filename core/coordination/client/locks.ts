@@ -5,7 +5,7 @@ import type { Party } from '../protocol/locks.proto.js';
 import { decodeValue, encodeValue, invalid, type Value } from '../protocol/values.js';
 import { closedError } from '../../client/session/errors.js';
 import type { SessionClient } from '../../client/session/session-client.js';
-import { currentFunction } from './callers.js';
+import { callersOf, currentFunction } from './callers.js';
 import { Claims, type Claim, type ClaimRequest } from './claims.js';
 import { WAIT_OPTIONS, checkName, checkOptions, type WaitOptions } from './options.js';
 import type { Shutdown } from './shutdown.js';
@@ -91,8 +91,22 @@ export class Locks {
 
   async lock(name: string, options: LockOptions | undefined): Promise<Lock> {
     const claim = await this.acquire(requestOf('lock', name, options));
-    const release = (): Promise<void> => this.claims.release(claim);
-    return { ...holdOf(claim), release, [Symbol.asyncDispose]: release };
+    let end: (() => void) | undefined;
+    const release = (): Promise<void> => this.claims.release(claim).finally(() => end?.());
+    const enterScope = (): typeof release => {
+      claim.isScoped = true;
+      // The function with the declaration is the second caller if a compiler has replaced that with a helper.
+      if (!claim.controller.signal.aborted) end ??= this.shutdown.begin('holder', ...callersOf(enterScope, 3).slice(1));
+      return release;
+    };
+    return {
+      ...holdOf(claim),
+      release,
+      // `await using` reads this at its declaration. Without that, the program may leave the release to `close`.
+      get [Symbol.asyncDispose]() {
+        return enterScope();
+      },
+    };
   }
 
   async withLock<T>(name: string, args: WorkArguments<T>): Promise<T> {

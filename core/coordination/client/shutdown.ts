@@ -5,8 +5,8 @@ import { callersOf } from './callers.js';
 /** Work of the program that `close` waits for. */
 interface Task {
   readonly kind: 'job' | 'holder';
-  /** The function that runs or awaits the work, as `callersOf` names it. */
-  readonly runner: string | undefined;
+  /** One of these functions runs or awaits the work, as `callersOf` names it. */
+  readonly runners: readonly (string | undefined)[];
 }
 
 /**
@@ -38,8 +38,8 @@ export class Shutdown {
   }
 
   /** Returns the function that ends the task. */
-  begin(kind: Task['kind'], runner: Task['runner']): () => void {
-    const task = { kind, runner };
+  begin(kind: Task['kind'], ...runners: Task['runners']): () => void {
+    const task = { kind, runners };
     this.tasks.add(task);
     return () => {
       if (this.tasks.delete(task) && this.phase !== 'open') this.advance();
@@ -105,10 +105,10 @@ export class Shutdown {
   }
 
   private waitsFor(kind: Task['kind']): boolean {
-    const blocked: Task['runner'][] = [...this.blocked];
+    const blocked = [...this.blocked];
     for (const task of this.tasks) {
       if (task.kind !== kind) continue;
-      const at = blocked.indexOf(task.runner);
+      const at = blocked.findIndex((caller) => task.runners.includes(caller));
       if (at < 0) return true;
       blocked.splice(at, 1);
     }
