@@ -2,6 +2,7 @@ import type { Clock, Timer } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import { nodeList } from '../base/node-list.js';
 import { CatchUpWatch } from './catch-up-watch.js';
+import type { ClientHub } from './client-hub.js';
 import { describeObstacles, type Departure, type ServiceAnswer } from './departure.js';
 import type { HostedService } from './hosted-service.js';
 import type { Retirement } from './in-memory-replica.js';
@@ -44,6 +45,7 @@ export interface StoppingNode {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly clients: Pick<ClientHub, 'exiting' | 'mayHaveLastMessages'>;
   services(): readonly HostedService[];
   checkDeparture(departure: Departure): readonly ServiceAnswer[];
 }
@@ -98,7 +100,7 @@ export class PlannedStop {
 
   private *run(): Steps {
     const beganAt = this.node.clock.now();
-    if (this.extent !== 'rest') this.peers?.announceStop(false);
+    if (this.extent !== 'rest') yield* this.announceAfterLastMessages();
     yield* this.awaitCopies(this.extent === 'rest' ? 0 : STEP_MS);
     const members = this.peers?.running ?? [];
     if (this.extent !== 'rest') {
@@ -122,6 +124,26 @@ export class PlannedStop {
     if (this.hasNewMembers(members)) yield* this.awaitCopies(STEP_MS);
     if (this.hasNewMembers(asked)) yield* this.awaitDeviceVotes();
     yield* this.storeStates(losses);
+  }
+
+  /** The announcement is sent behind the last messages of departed clients, so its delivery shows that those have left this node. */
+  private *announceAfterLastMessages(): Steps {
+    const { clients, clock, log, nodeId } = this.node;
+    const mustWait = clients.mayHaveLastMessages;
+    const step = 'the last messages of programs that have exited wait for the ring';
+    // The ring may be waiting for a silent node.
+    const deadline = clock.now() + (this.peers?.ringTimeoutMs ?? 0) + STEP_MS;
+    while (clients.exiting.size > 0 && clock.now() < deadline) yield step;
+    this.peers?.announceStop(false);
+    if (!mustWait) return;
+    let hasNewRing = false;
+    while ((this.peers?.isStable === false || this.peers?.running.includes(nodeId)) && clock.now() < deadline) {
+      hasNewRing ||= this.peers?.isStable === false;
+      yield step;
+    }
+    // A new ring has the announcement in its synchronization, ahead of the send queue.
+    while (hasNewRing && clients.mayHaveLastMessages && clock.now() < deadline) yield step;
+    if (clock.now() >= deadline) log.log('warning', `Node ${nodeId} goes on with its stop, although ${step}`);
   }
 
   private get nodeStays(): boolean {

@@ -9,7 +9,7 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
     fault: 'a rolling restart deletes a checkpoint',
     // AMF waits for the transfer too, so the fault returns only without the whole handover.
     file: 'core/host/planned-stop.ts',
-    find: 'this.peers?.announceStop(false);',
+    find: 'yield* this.announceAfterLastMessages();',
     replace: 'return;',
     properties: [Property.MEMORY],
   },
