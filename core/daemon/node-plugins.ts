@@ -281,8 +281,9 @@ export class NodePlugins {
    * The work and data that would end if all nodes applied a configuration.
    * @param absent the names of the nodes that will apply it, and cannot be asked
    */
-  lossesOf(next: ClusterConfig, text: string | undefined, absent: readonly string[] = []): string[] {
+  async lossesOf(next: ClusterConfig, text: string | undefined, absent: readonly string[] = []): Promise<string[]> {
     const { host } = this.daemon.node;
+    const replaced = await this.replacedBy(next);
     const values = new Map(next.entries.map(({ path, value }) => [path, value]));
     const settings: NextSettings = {
       get: (key) => values.get(key),
@@ -292,6 +293,7 @@ export class NodePlugins {
     const losses = this.plugins.flatMap(({ service, section, place }) => {
       const hosted = host.service(service);
       if (hosted === undefined || this.isDeployed(service)) return [];
+      if (replaced.includes(service)) return lossesOfUnload(host, service, true);
       if (section === undefined || next.services.some((other) => sameService(section, other)))
         return lossesOfChange(hosted, settings);
       const returns = next.services.some((other) => this.placeOf(other) === place);
@@ -318,8 +320,8 @@ export class NodePlugins {
     const retried: ServiceConfig[] = [];
     for (const section of next.services) {
       if (this.plugins.some((one) => one.section !== undefined && sameService(one.section, section))) continue;
-      const loaded = this.plugins.find((one) => one.section === undefined && one.place === this.placeOf(section));
-      if (loaded !== undefined && this.versionOf(loaded) === section.version) adopted.push({ ...loaded, section });
+      const loaded = this.adoptedBy(section);
+      if (loaded !== undefined) adopted.push({ ...loaded, section });
       else (this.leftOut.some((one) => sameService(one.section, section)) ? retried : wanted).push(section);
     }
     const imported = await importServices(this.daemon.importPlugin, next, wanted, true);
@@ -383,6 +385,22 @@ export class NodePlugins {
       (one) => !gone.includes(one) && !adopted.some(({ service }) => service === one.service),
     );
     this.plugins = [...staying, ...adopted, ...added.map(({ plugin }) => plugin)];
+  }
+
+  /** The plugin that an operator has loaded, and that goes on running under this section. */
+  private adoptedBy(section: ServiceConfig): NodePlugin | undefined {
+    const loaded = this.plugins.find((one) => one.section === undefined && one.place === this.placeOf(section));
+    return loaded !== undefined && this.versionOf(loaded) === section.version ? loaded : undefined;
+  }
+
+  /** The services that an operator has loaded, and for which a configuration has another file or version. */
+  private async replacedBy(next: ClusterConfig): Promise<string[]> {
+    const loaded = this.plugins.flatMap(({ service, section }) => (section === undefined ? service : []));
+    if (loaded.length === 0) return [];
+    const known = [...this.plugins, ...this.leftOut].flatMap(({ section }) => section ?? []);
+    const fresh = next.services.filter((one) => !known.some((old) => sameService(old, one)) && !this.adoptedBy(one));
+    const imported = await importServices(this.daemon.importPlugin, next, fresh, true);
+    return imported.map(({ plugin }) => plugin.service).filter((service) => loaded.includes(service));
   }
 
   private get directory(): string {

@@ -10,9 +10,13 @@ const AT_REST: readonly ServiceState[] = ['stopped', 'disabled'];
 export const losses: Losses<Manager & ServiceEngine> = ({ status }, next) => {
   const sections = next ? childrenOf([documentOf(next).root], 'rm') : [];
   const elements = sections.flatMap(([, { disabled }, children]) => (flagOf(disabled) === true ? [] : children));
-  // Only the agent's metadata tells which attribute has the name.
+  // Only the agent's metadata tells which attribute names an element without `name`.
   const kept = new Set(
-    elements.flatMap(([type, attributes]) => Object.values(attributes).map((value) => `${type}:${value.trim()}`)),
+    elements.flatMap(([type, attributes]) =>
+      (attributes['name'] === undefined ? Object.values(attributes) : [attributes['name']]).map(
+        (value) => `${type}:${value.trim()}`,
+      ),
+    ),
   );
   return status.services
     .filter(({ name, state }) => !AT_REST.includes(state) && !kept.has(name))

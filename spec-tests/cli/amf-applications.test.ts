@@ -74,6 +74,11 @@ describe("cli: chorale amf add, with Debian's agent", function () {
     expect((await amf('set', 'shop', `statte=${path('b')}`)).stderr).to.match(/no parameter "statte".*--force/s);
     writeFileSync(path('empty.json'), '{}');
     expect((await amf('load', path('empty.json'))).stderr).to.match(/shop runs on n1, and would stop.*--force/s);
+    writeFileSync(path('typo.json'), before.replace('"state"', '"statte"'));
+    expect((await amf('load', path('typo.json'))).stderr).to.match(/no parameter "statte".*--force/s);
+    const components = { other: { agent: DUMMY } };
+    writeFileSync(path('part.json'), JSON.stringify({ applications: { shop: { nodes: '*', components } } }));
+    expect((await amf('load', path('part.json'))).stderr).to.match(/its component Dummy would stop.*--force/s);
     expect([(await amf('export')).stdout, existsSync(path('a'))]).to.deep.equal([before, true]);
   });
 
@@ -206,13 +211,14 @@ describe('cli: chorale amf load on a node without quorum', function () {
   });
   after(() => cluster.close());
 
-  it('warns that it cannot probe the other nodes', async () => {
+  it('needs --force while the applications are unknown, and warns that it cannot probe the other nodes', async () => {
     const file = join(cluster.directory, 'in.json');
     writeFileSync(
       file,
       JSON.stringify({ applications: { shop: { nodes: ['n1'], components: { one: { agent: DUMMY } } } } }),
     );
-    const { code, stderr } = await cluster.command(1, 'amf', 'load', file);
+    expect((await cluster.command(1, 'amf', 'load', file)).stderr).to.match(/would stop are unknown.*--force/s);
+    const { code, stderr } = await cluster.command(1, 'amf', 'load', file, '--force');
     expect(stderr).to.match(/Warning: new resources are not probed outside their nodes.*no quorum/);
     expect(code).to.equal(0);
   });

@@ -139,6 +139,18 @@ describe('cli: what the tools of Corosync do', function () {
     expect(fixed).to.include({ exitCode: 1, error: 'the service would not set totem.version: the key is read-only.' });
   });
 
+  it("cmap deletes the cluster's keys by a prefix only with --force, also from a file", async () => {
+    const file = join(cluster.directory, 'cluster-keys');
+    writeFileSync(file, '^^cluster\n');
+    expect((await chorale('cmap', 'set', 'cluster.test', 'u8', '1')).exitCode).to.equal(0);
+    for (const words of [
+      ['delete', '--prefix', 'cluster'],
+      ['load', file],
+    ])
+      expect((await chorale('cmap', ...words)).error).to.match(/would lose 1 of the cluster's keys.*--force/);
+    expect(await json('cmap', 'load', file, '--force')).to.include({ deleted: 1 });
+  });
+
   it('cmap shows and clears statistics', async () => {
     const keys = (await json('cmap', 'stats', 'stats.srp.')) as { key: string; value: number }[];
     expect(keys.find(({ key }) => key === 'stats.srp.mcast_tx')!.value).to.be.greaterThan(0);

@@ -1,18 +1,19 @@
 // @simulation
 import { rejects } from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { connect } from 'chorale';
 import { B_01_01, defineService } from 'chorale/sdk';
 import { pluginsPart } from '../../core/daemon/parts/reload.js';
 import type { MachineCluster } from '../../core/sim/configured/cluster.js';
+import { stoppedBy } from '../../plugins/amf/cli/removals.js';
 import { Operations } from '../../plugins/amf/operations.js';
 import { AdminOperation } from '../../plugins/amf/states.js';
 import { CmanClient } from '../../plugins/cman/client.js';
 import { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
 import { LckLibrary, LockMode, ResourceOpenFlags } from '../../plugins/lck/index.js';
-import { initFile } from '../whole/files.js';
+import { edited, initFile } from '../whole/files.js';
 import { amfOn, operatedCluster } from './operated-cluster.js';
 
 const WAIT_NS = 5_000_000_000n;
@@ -86,6 +87,37 @@ describe('management: a change that would stop work or discard data', () => {
     await rejects(reload(), /application shop .* would stop/);
   });
 
+  it('refuses an amf section that lacks a component or an SI, in either form of the section', async () => {
+    const section = (...names: string[]): string =>
+      `amf {\napplications {\nshop {\nnodes: *\ncomponents {\n${names.map((name) => `${name} {\nagent: ocf:test:job\n}\n`).join('')}}\n}\n}\n}\n`;
+    await form(initFile(1, 'chorale/amf') + section('db', 'web'));
+    await cluster.until(() => running.size === 1, 'the start');
+    await rejects(push(fileOf(1).replace(/db \{[^}]*\}/, '')), /component db of application shop .* would stop/);
+    const withWork = fileOf(1).replace('nodes: *', '$&\ninstance {\nname: other\n}');
+    await rejects(push(withWork), /SI shop of application shop .* would stop/);
+    await push(fileOf(1).replace('nodes: *', '$&\nrestartMax: 7'));
+  });
+
+  it('counts an application for "amf load" while it is unconfirmed or about to start', async () => {
+    await startShop();
+    const stops = async () => stoppedBy([], await cluster.settled((await amfOn(cluster, 3)).tree()));
+    for (const node of cluster.nodeIds) cluster.powerOff(node);
+    await cluster.start(3);
+    await cluster.run(15_000);
+    expect((await stops()).join()).to.match(/^shop may still run on n1/);
+    for (const node of [1, 2]) await cluster.start(node);
+    await cluster.formed(1, 2, 3);
+    expect(await stops()).to.have.length(1);
+  });
+
+  it('refuses to turn the durable map off at the next start', async () => {
+    await form(initFile(1));
+    for (const key of ['system.coordination', 'system.cluster_map'] as const) {
+      const text = edited(fileOf(1), (file) => file.set(key, 'no'));
+      await rejects(push(text), new RegExp(`${key} .*no program could reach.*--force`, 's'));
+    }
+  });
+
   it('refuses a reload without the service, also if other nodes have the data', async () => {
     await form(initFile(3, 'chorale/ckpt'));
     await createCheckpoint();
@@ -154,6 +186,8 @@ describe('management: a change that would stop work or discard data', () => {
     await rejects(reload(), /service:shop \(start\w+ on n\d\) would no longer be kept running/);
     cluster.machine(1).configuration = file(2, service).replace('<rm ', '<rm disabled="1" ');
     await rejects(reload(), /service:shop .* would no longer/);
+    cluster.machine(1).configuration = file(2, service.replace('name="shop"', 'name="shopp" domain="shop"'));
+    await rejects(reload(), /service:shop .* would no longer/);
     cluster.machine(1).configuration = file(2, '');
     await rejects(cluster.settled(new CmanClient(await cluster.program(2).connect('cman')).reload()));
     await cluster.run(3000);
@@ -192,6 +226,16 @@ describe('management: a change that would stop work or discard data', () => {
       await rejects(push(without('./own.mjs')), /the backup would stop/);
       await rejects(push(`${fileOf(1)}totem {\ntoken: 5000\n}\n`), /the backup would stop/);
       await push(`${fileOf(1)}totem {\ntoken: 4000\n}\n`);
+    });
+
+    it("counts the losses of an operator's copy that the file's copy replaces", async () => {
+      await formWith(withLosses("(_engine, next) => (next ? [] : ['the backup would stop'])"));
+      const listed = fileOf(1).replace('./own.mjs', './copy.mjs');
+      copyFileSync(join(directory, 'own.mjs'), join(directory, 'copy.mjs'));
+      await push(without('./own.mjs'), { force: true });
+      await cluster.settled(cluster.daemon(1).get(pluginsPart).plugins.load('./own.mjs', directory));
+      const version = /config_version: \d+/;
+      await rejects(push(listed.replace(version, version.exec(fileOf(1))![0])), /the backup would stop/);
     });
 
     it('takes no answer for a no', async () => {

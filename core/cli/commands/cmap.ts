@@ -2,13 +2,14 @@ import { Option, type Command } from 'commander';
 import { openCmap, type OpenCmapOptions } from '../../client/cmap/index.js';
 import { entryJson, entryLine, valueText } from './cmap/entries.js';
 import { loadKeys, readKeyFile } from './cmap/load.js';
-import { keysBelow, removeKeys } from './cmap/remove.js';
+import { allowPrefixes, removeKeys } from './cmap/remove.js';
 import { checkKeyType, inputOf, KEY_TYPES } from './cmap/input.js';
 import { watchKeys, type WatchOptions } from './cmap/watch.js';
 import { failed, followService, usage, withService, type CommandError } from '../../command/context.js';
-import { needForce } from '../../command/input.js';
 import { countOption, done, show, withJson, type JsonOption } from '../../command/options.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
+
+const FORCE = 'needed if a prefix selects "cluster." keys, which all nodes would lose';
 
 interface MapOption {
   readonly map: 'icmap' | 'stats';
@@ -102,12 +103,10 @@ function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
       .description('delete keys')
       .argument('<key...>', KEY)
       .option('-p, --prefix', 'treat each key as a prefix')
-      .option('--force', 'needed if a prefix selects "cluster." keys, which all nodes would lose'),
+      .option('--force', FORCE),
   ).action(async (keys: string[], { prefix, force, ...json }: JsonOption & { prefix?: true; force?: true }) => {
     const deleted = await withService(daemon(), openCmap, async (client) => {
-      const selected = prefix && !force ? await Promise.all(keys.map((key) => keysBelow(client, key))) : [];
-      const { size } = new Set(selected.flat().filter((key) => key.startsWith('cluster.')));
-      if (size > 0) needForce(`all nodes would lose ${size} of the cluster's keys`, { force });
+      if (prefix) await allowPrefixes(client, keys, { force });
       return removeKeys(client, keys, prefix === true);
     });
     const text = deleted.length === 1 ? `${deleted[0]!} is deleted` : `${deleted.length} keys are deleted`;
@@ -122,10 +121,15 @@ function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
           'that prefix. Empty lines and lines that start with # are ignored. The whole file is validated before the first ' +
           'change.',
       )
-      .argument('<file>', 'the file, or - for standard input'),
-  ).action(async (file: string, json: JsonOption) => {
+      .argument('<file>', 'the file, or - for standard input')
+      .option('--force', FORCE),
+  ).action(async (file: string, { force, ...json }: JsonOption & { force?: true }) => {
     const commands = await readKeyFile(file, io.stdin);
-    const counts = await withService(daemon(), openCmap, (client) => loadKeys(client, commands));
+    const counts = await withService(daemon(), openCmap, async (client) => {
+      const prefixes = commands.flatMap((one) => (one.kind === 'delete' && one.prefix ? one.key : []));
+      await allowPrefixes(client, prefixes, { force });
+      return loadKeys(client, commands);
+    });
     done(io, json, `${counts.set} keys are set, ${counts.deleted} deleted`, { ...counts });
   });
 }

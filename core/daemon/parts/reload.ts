@@ -144,7 +144,7 @@ export class Reloader implements Part {
   private async lossesOf(next: ClusterConfig): Promise<string | undefined> {
     if (this.forced > 0) return undefined;
     const { readText = () => readFile(next.file).then(decodeConfig) } = this.daemon.get(dependencies.options);
-    const losses = this.daemon.get(pluginsPart).plugins.lossesOf(next, await readText().catch(() => undefined));
+    const losses = await this.daemon.get(pluginsPart).plugins.lossesOf(next, await readText().catch(() => undefined));
     return losses.length === 0 ? undefined : `${losses.join('; ')}. If you intend this, run "chorale reload --force"`;
   }
 

@@ -53,7 +53,7 @@ export interface NodeConfigDependencies {
   /** Rejects if a reload to this configuration would. */
   checkReload(next: ClusterConfig): Promise<void>;
   /** The work and data that this configuration would end. */
-  lossesOf(next: ClusterConfig, text: string, absent: readonly string[]): string[];
+  lossesOf(next: ClusterConfig, text: string, absent: readonly string[]): Promise<string[]>;
   /** Why the ring must carry no secret, code or command. */
   exposure(): string | undefined;
   validator(): Validator;
@@ -187,7 +187,7 @@ export class NodeConfig implements ConfigWork {
         const { config, summary, notApplied, verdict } = await this.check(text, judge, isStep(change, this.stored));
         const notes =
           change.kind === ChangeKind.REPLACE
-            ? [...this.acceptedRisks(change, text, config, verdict), ...notApplied, ...kept]
+            ? [...(await this.acceptedRisks(change, text, config, verdict)), ...notApplied, ...kept]
             : [...kept, ...(await this.checkSequel(change, text, config))];
         const history = await this.historyWith({ version, bytes: text.bytes }, change);
         await this.file.prepareHistory(version, history.bytes).catch(unwritable);
@@ -414,12 +414,12 @@ export class NodeConfig implements ConfigWork {
   }
 
   /** Notes on the risks of a pushed file. Throws them instead unless the push is forced. */
-  private acceptedRisks(
+  private async acceptedRisks(
     { force, missed }: Change,
     text: ConfigText,
     loaded: ClusterConfig,
     verdict: Verdict,
-  ): string[] {
+  ): Promise<string[]> {
     const running = this.dependencies.running();
     const next = withAddressesInUse(loaded, running);
     const known = this.bytes && new ConfigText(this.bytes, running.file).unknownDirectives();
@@ -428,7 +428,7 @@ export class NodeConfig implements ConfigWork {
     const absent = running.nodes.filter(({ nodeId }) => !connectivity.members.includes(nodeId));
     const names = absent.map(({ nodeId, name = `node ${nodeId}` }) => name);
     const risks = [
-      ...(missed ? [] : this.dependencies.lossesOf(next, decodeConfig(text.bytes), names)),
+      ...(missed ? [] : await this.dependencies.lossesOf(next, decodeConfig(text.bytes), names)),
       ...verdict.risks,
       ...risksNow(running, next, connectivity, this.host.environment()),
       ...risksAtStart(running, this.stored, next),

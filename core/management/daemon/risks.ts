@@ -7,6 +7,11 @@ import { isLocalAddress } from '../../config/node-addresses.js';
 /** The settings that take effect at a start, and in which a node must agree with its peers. */
 const SHARED_AT_START =
   /^(totem\.(transport|cluster_name|ip_version|netmtu|interface(\(\d\))?\.(mcastport|mcastaddr|ttl))|quorum\.provider|rings\.(name|port|multicast|mtu)|satellites\.port)$/;
+/** The settings that turn built-in services with stored data on. */
+const STORES = [
+  ['coordination', 'coordination'],
+  ['clusterMap', 'cluster_map'],
+] as const;
 /** Every IPv4 network carries packets of this size. */
 const MIN_MTU = 576;
 
@@ -110,6 +115,9 @@ export function risksAtStart(running: ClusterConfig, stored: ClusterConfig, next
       ({ key, before = '', after = '' }) =>
         `${key} changes from "${before}" to "${after}" at the next start, which can separate the node: all nodes must restart together`,
     );
+  for (const [field, key] of STORES)
+    if (stored.system[field] && !next.system[field])
+      risks.push(`system.${key} is off after the next start, and no program could reach its data any more`);
   const { instance } = running.system;
   if (instance !== undefined && stored.localNode.name === instance && next.localNode.name !== instance)
     risks.push(`the daemon finds its node by the name ${instance}, and may not start again: keep that name`);

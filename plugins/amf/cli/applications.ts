@@ -15,7 +15,7 @@ import { editConfiguration, groupsIn, type Current, type Edit, type EditOptions 
 import { shortOf } from './names.js';
 import { openAmf, retried, type OpenAmf } from './open.js';
 import { applicationIn, nodesOf, reasonOf, unitsOf, untilGone, untilRunning, type Application } from './outcome.js';
-import { allowStops, stoppedBy } from './removals.js';
+import { activityOf, allowStops } from './removals.js';
 import { set, type SetOptions } from './set.js';
 import { failed, noApplication } from './stack.js';
 
@@ -89,11 +89,9 @@ export function addApplicationCommands(amf: Command, context: CommandContext): v
 function remove(name: string, options: EditOptions, current: Current): Edit {
   groupsIn(current, name);
   const { document, tree } = current;
-  const others = (tree.applications ?? []).filter((one) => one.name !== `safApp=${name}`);
-  const stops = stoppedBy(
-    others.map((one) => shortOf(one.name)),
-    tree,
-  );
+  const application = applicationIn(tree, name);
+  const activity = application && activityOf(application);
+  const stops = activity === undefined ? [] : [`${activity}, and would stop`];
   const definition = document.withoutPasswords().valueAt(['applications', name]);
   return {
     document: document.withoutApplication(name),

@@ -55,7 +55,7 @@ async function reversal(id: string, options: EditOptions, current: Current, amf:
       'the configuration before that change is no longer stored: use "chorale amf load" or "chorale config push"',
     );
   const document = withoutChange(current.document, Document.of(texts.before, FILE), Document.of(texts.after, FILE));
-  const kept = readForNodes(document.text, FILE, current.candidates).applications.map(({ name }) => name);
+  const kept = readForNodes(document.text, FILE, current.candidates).applications;
   const warnings = allowStops(stoppedBy(kept, current.tree), options);
   await assertInactiveElsewhere(amf, current, document.text, FILE, options.dryRun === true);
   const parts = changedParts(current.document, document).filter(({ path }) => path.length > 1);

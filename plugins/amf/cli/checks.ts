@@ -2,8 +2,9 @@
 import type { ClusterConfiguration } from '../configuration/types.js';
 import { MAX_AGENTS } from '../inspection.js';
 import type { Check, NodeFindings } from '../messages.proto.js';
+import { unknownParameters } from './doubts.js';
 import { sharedIdentity } from './identity.js';
-import { byNodes, resourceOf, type Resource } from './stack.js';
+import { byNodes, resourceOf, resourcesOf, type Resource } from './stack.js';
 
 /** Has every member run at most `MAX_AGENTS` checks. */
 export type RunChecks = (checks: Check[]) => Promise<NodeFindings[]>;
@@ -40,6 +41,25 @@ export async function activeElsewhere(
     for (const { node, objections } of await run(batch.map((one) => checkOf(one, [...one.hosts], true)))) {
       for (const { name, application } of batch.filter((_, at) => objections[at]))
         problems.push([node, `${name} is active there, outside the nodes of ${application}: stop it first`]);
+    }
+  }
+  return byNodes(problems);
+}
+
+/** The parameters that existing resources would be restarted with, and that their agents do not declare. */
+export async function misspeltParameters(
+  before: ClusterConfiguration,
+  next: ClusterConfiguration,
+  inspect: (agents: string[]) => Promise<NodeFindings[]>,
+): Promise<string[]> {
+  const known = resourcesOf(before);
+  const problems: [node: string, problem: string][] = [];
+  for (const [application, resources] of resourcesOf(next)) {
+    for (const one of resources) {
+      const old = known.get(application)?.find(({ name }) => name === one.name);
+      if (old === undefined || Object.keys(one.parameters).every((key) => Object.hasOwn(old.parameters, key))) continue;
+      for (const { node, agents } of await inspect([one.agent]))
+        for (const text of unknownParameters(one, old, agents[0]!)) problems.push([node, `${application}: ${text}`]);
     }
   }
   return byNodes(problems);

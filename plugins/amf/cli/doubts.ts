@@ -35,13 +35,18 @@ export function parameterDoubts(
   return [...given, ...missing.map(({ name }) => `${agent} needs the parameter "${name}"`)];
 }
 
-/** The parameters that a change gives to a resource, and that its agent does not declare. */
+/** The parameters that a change gives to a resource, and that its agent is not known to declare. */
 export function unknownParameters(resource: Resource, before: Resource, findings: AgentFindings): string[] {
-  const { problem, parameters: known } = findings;
-  if (problem !== undefined) return [];
+  const { problem, isInstalled, parameters: known } = findings;
+  // Such a node cannot run the resource with any parameters.
+  if (problem !== undefined && !isInstalled) return [];
   return Object.keys(resource.parameters)
     .filter((key) => !Object.hasOwn(before.parameters, key) && !known.some(({ name }) => name === key))
-    .map((key) => noParameter(resource.agent, key, known));
+    .map((key) =>
+      problem === undefined
+        ? noParameter(resource.agent, key, known)
+        : `the parameter "${key}" of ${resource.agent} cannot be checked: ${problem}`,
+    );
 }
 
 function noParameter(agent: string, key: string, known: AgentFindings['parameters']): string {

@@ -8,7 +8,7 @@ import type { ClusterConfiguration, GroupConfiguration } from '../configuration/
 import type { AmfTree } from '../index.js';
 import type { ChangeNote, Editable, Findings, NodeFindings, TrialRequest, TrialState } from '../messages.proto.js';
 import { Operations } from '../operations.js';
-import { activeElsewhere, type RunChecks } from './checks.js';
+import { activeElsewhere, misspeltParameters, type RunChecks } from './checks.js';
 import { openAmf, retried, type OpenAmf } from './open.js';
 import { applicationIn, assertPassed, assertStopped, nodesOf, untilGone, untilTried } from './outcome.js';
 import { review, type Change, type Members, type Review, type ReviewOptions } from './review.js';
@@ -189,6 +189,13 @@ export async function assertInactiveElsewhere(
   const before = current.text === '' ? undefined : readForNodes(current.text, current.file, candidates);
   const next = readForNodes(text, file, candidates);
   refuse(await activeElsewhere(before, next, [...candidates, ...unfenced], checker(amf, isDryRun), inspector(amf)), {});
+}
+
+/** The parameters that this text adds to existing resources, and that their agents do not declare. */
+export async function misspeltIn(amf: OpenAmf, current: Editable, text: string, file: string): Promise<string[]> {
+  if (current.text === '') return [];
+  const read = (source: string, name: string) => readForNodes(source, name, current.candidates);
+  return misspeltParameters(read(current.text, current.file), read(text, file), inspector(amf));
 }
 
 function checker(amf: OpenAmf, isReadOnly = false): RunChecks {

@@ -26,7 +26,7 @@ import { Operations } from '../operations.js';
 import { addOperations } from './administer.js';
 import { addApplicationCommands } from './applications.js';
 import { changes } from './changes.js';
-import { assertInactiveElsewhere, noteOf, notStored } from './edit.js';
+import { assertInactiveElsewhere, misspeltIn, noteOf, notStored } from './edit.js';
 import { recordingHazard } from './hazards.js';
 import { openAmf, retried, type OpenAmf } from './open.js';
 import { allowStops, stoppedBy } from './removals.js';
@@ -112,14 +112,14 @@ function addConfiguration(amf: Command, context: CommandContext): void {
       .summary('change the configuration at run time')
       .description(
         'Replaces the whole configuration with a file: openais\'s amf.conf, JSON, or a corosync.conf with a section "amf". ' +
-          'It needs --force if the file lacks an application that runs. SUs that need a restart restart one at a time. The cluster stores the configuration.',
+          'It needs --force if the file lacks a part of an application that is not locked, or adds an unknown parameter. SUs that need a restart restart one at a time. The cluster stores the configuration.',
       )
       .argument('<file>', 'the configuration')
       .option('--dry-run', 'only show the planned changes')
       .option('--preview', 'the same as --dry-run')
       .option(
         '--force',
-        'stop the applications that the file lacks; if there are none, go on although a new resource is active outside its nodes',
+        'stop what the file lacks, and accept unknown parameters; if there are none, go on although a new resource is active outside its nodes',
       ),
   ).action(async (file: string, options: LoadOptions) => {
     const preview = options.preview ?? options.dryRun;
@@ -168,19 +168,25 @@ async function sourceOf(
   const configuration = readConfiguration(text, file);
   const hazard = await recordingHazard(configuration, amf);
   if (hazard !== undefined) io.err(`Warning: ${hazard}`);
-  const names = configuration.applications.map(({ name }) => name);
-  const stops = stoppedBy(names, await amf.tree());
-  for (const warning of allowStops(stops, { force, dryRun: dryRun ?? preview })) io.err(`Warning: ${warning}`);
-  // An operator who agrees to a stop has not agreed to a second copy.
-  const skipsProbes = force === true && stops.length === 0;
+  const isDryRun = dryRun ?? preview;
   const hasAgents = usesAgents(configuration);
   text = withoutOtherSections(text);
+  // First, because the tree is empty until AMF has its stored configuration.
+  const current = await editableOf(amf);
+  const isKnown = !(current instanceof SaError);
+  const stops = stoppedBy(configuration.applications, await amf.tree());
+  if (!isKnown && current.spec === 'SA_AIS_ERR_TRY_AGAIN')
+    stops.push(`the applications that would stop are unknown, because ${current.advice}`);
+  if (isKnown && hasAgents) stops.push(...(await retried(() => misspeltIn(amf, current, text, file))));
+  for (const warning of allowStops(stops, { force, dryRun: isDryRun })) io.err(`Warning: ${warning}`);
+  // An operator who agrees to a stop has not agreed to a second copy.
+  const skipsProbes = force === true && stops.length === 0;
   if (hasMaskedPassword(text)) {
-    const current = await retried(() => amf.perform(Operations.editable, {}));
+    if (!isKnown) throw current;
     text = Document.of(text, file).withPasswordsOf(Document.of(current.text, current.file), file).text;
   }
   const obstacle =
-    hasAgents && !skipsProbes ? await probeElsewhere(amf, text, file, Boolean(dryRun ?? preview)) : undefined;
+    hasAgents && !skipsProbes ? await probeElsewhere(amf, current, text, file, Boolean(isDryRun)) : undefined;
   if (obstacle !== undefined)
     io.err(
       `Warning: new resources are not probed outside their nodes, so check that none is active there: ${obstacle}`,
@@ -189,7 +195,7 @@ async function sourceOf(
     file,
     text,
     note: await noteOfLoad(amf, text, file),
-    ...(skipsProbes && hasAgents && { unprobed: names.join() }),
+    ...(skipsProbes && hasAgents && { unprobed: configuration.applications.map(({ name }) => name).join() }),
   };
 }
 
@@ -203,23 +209,25 @@ async function noteOfLoad(amf: OpenAmf, text: string, file: string): Promise<Cha
   }
 }
 
-/**
- * Throws if a new resource is active outside its nodes. Returns the cause if the configuration in use is unknown, as it is
- * without quorum, or with a failed store. A load must work there too.
- */
+/** The configuration in use, or the reason why it is unknown. A load must be possible without quorum, and with a failed store. */
+async function editableOf(amf: OpenAmf): Promise<Editable | SaError> {
+  try {
+    return await retried(() => amf.perform(Operations.editable, {}), STORE_MS);
+  } catch (error) {
+    if (error instanceof SaError && UNKNOWN_CONFIGURATION.includes(error.spec)) return error;
+    throw error;
+  }
+}
+
+/** Throws if a new resource is active outside its nodes. Returns the cause if the nodes cannot be probed. */
 async function probeElsewhere(
   amf: OpenAmf,
+  current: Editable | SaError,
   text: string,
   file: string,
   isDryRun: boolean,
 ): Promise<string | undefined> {
-  let current: Editable;
-  try {
-    current = await retried(() => amf.perform(Operations.editable, {}), STORE_MS);
-  } catch (error) {
-    if (error instanceof SaError && UNKNOWN_CONFIGURATION.includes(error.spec)) return error.advice;
-    throw error;
-  }
+  if (current instanceof SaError) return current.advice;
   if (!current.hasQuorum) return 'this node has no quorum';
   await retried(() => assertInactiveElsewhere(amf, current, text, file, isDryRun));
   return undefined;

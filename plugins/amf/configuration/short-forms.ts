@@ -46,6 +46,19 @@ function listOf(value: Value): readonly string[] {
   return typeof value === 'object' ? value : wordsOf(String(value).replaceAll(',', ' '));
 }
 
+/** The names of the SIs and components, by application. Unlike `expandShorthands`, it copies no component. */
+export function writtenNames(entries: readonly Entry[]): Map<string, Record<'SI' | 'component', Set<string>>> {
+  const namesIn = (wanted: string, { key, name, entries: inner = [] }: Entry): string[] =>
+    name === undefined ? [] : key === wanted ? [name] : inner.flatMap((one) => namesIn(wanted, one));
+  const partsOf = (entry: Entry) => {
+    const written = namesIn('instance', entry);
+    const instances = written.length > 0 ? written : [entry.name!, ...namesIn('group', entry)];
+    return { SI: new Set(instances), component: new Set(namesIn('component', entry)) };
+  };
+  const applications = named(entries, CLUSTER).filter(({ key, name }) => key === 'application' && name !== undefined);
+  return new Map(applications.map((one) => [one.name!, partsOf(one)]));
+}
+
 /** Expands `plural { NAME { } }` into one entry per NAME, recursively. */
 function named(entries: readonly Entry[], of: EntityClass): Entry[] {
   return entries.flatMap((entry) => {

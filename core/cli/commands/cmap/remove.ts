@@ -1,4 +1,18 @@
 import type { CmapClient } from '../../../client/cmap/index.js';
+import { needForce } from '../../../command/input.js';
+
+/** Rejects if these prefixes select replicated keys, unless the operator has given `--force`. */
+export async function allowPrefixes(
+  client: CmapClient,
+  prefixes: readonly string[],
+  options: { readonly force?: true | undefined },
+): Promise<void> {
+  if (options.force) return;
+  const selected = new Set<string>();
+  for (const prefix of prefixes)
+    for (const key of await keysBelow(client, prefix)) if (key.startsWith('cluster.')) selected.add(key);
+  if (selected.size > 0) needForce(`all nodes would lose ${selected.size} of the cluster's keys`, options);
+}
 
 /** Deletes keys or, with `prefix`, all keys that start with them. Resolves to the deleted names. */
 export async function removeKeys(client: CmapClient, keys: readonly string[], prefix: boolean): Promise<string[]> {
