@@ -11,7 +11,7 @@ export interface QuorumGateOptions {
   followQuorum?(listener: () => void): void;
   /** The fence service, if it is loaded. The gate opens only when that allows work, and closes when this node is fenced. */
   fencing?(): Fencing | undefined;
-  /** Whether no absent node can still run programs, as `LeasedQuorum.isExclusive` tells. The gate opens only then. */
+  /** Whether no absent node can still run programs, as `Authority.mayTakeOver` tells. The gate opens only then. */
   isExclusive?(): boolean;
   /** Whether the other nodes wait before they take over from a node that has left without an announcement. */
   delaysTakeover?(): boolean;

@@ -1,4 +1,3 @@
-import type { Condition } from '../../base/conditions.js';
 import type { Fencing } from '../../base/fencing.js';
 import { authorityOf, type Authority } from '../../host/authority/authority.js';
 import type { PluginContext, QuorumView } from '../../host/plugin.js';
@@ -8,10 +7,6 @@ import type { PluginContext, QuorumView } from '../../host/plugin.js';
  * takeover, so the provider's flag is enough. The end of a lease has no event, so poll at least every 100 ms, as `QuorumGate` does.
  */
 export class LeasedQuorum implements QuorumView {
-  /** @deprecated It is never set. */
-  readonly condition: Condition | undefined;
-  /** @deprecated It is never set. */
-  readonly warning: string | undefined;
   private readonly authority: Authority;
 
   constructor(
