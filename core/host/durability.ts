@@ -172,7 +172,7 @@ export interface Durability {
    */
   acceptLoss(done: (error?: string) => void, keep?: boolean): void;
   readonly lease: AuthorityLease;
-  /** @internal The reason why the service waits, unless that passes by itself. */
+  /** @internal The reason why a quorate node has no lease, unless that passes by itself. */
   readonly obstacle?: string | undefined;
   prepareStop(done: () => void): void;
   /** @internal */

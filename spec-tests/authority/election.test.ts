@@ -7,6 +7,7 @@ import {
   requiredVoters,
   withTieRule,
 } from '../../core/replication/durable/authority.js';
+import type { Availability } from '../../core/replication/durable/availability.js';
 import { elect } from '../../core/replication/durable/election.js';
 import * as proto from '../../core/replication/durable/messages.proto.js';
 import { equalVoters, votersOf } from '../../core/replication/durable/voters.js';
@@ -59,6 +60,12 @@ describe('an election', () => {
     const survivor = (index: number): Report => report(2, { ...alone(2), unbroken: true, last: { epoch: 1, index } });
     expect(elect('s', [1, 2], [restarted, survivor(5)])).to.include({ source: 1 });
     expect(elect('s', [1, 2], [restarted, survivor(6)])).to.include({ source: 2 });
+  });
+
+  it('names a remedy if the other voter returns without the service, as Corosync does', () => {
+    const voters = [withTieRule(equalVoters([1, 2], true), { by: 'node' })];
+    const { text } = elect('s', [1, 2], [report(1, { voters })]) as Availability;
+    expect(text).to.match(/missing on node 2; upgrade Chorale or load it there, or, .* chorale accept-loss s$/);
   });
 
   it('goes on among the quorate members, and has a majority store a founding and a last epoch', () => {

@@ -1,8 +1,10 @@
+import { B_01_01, SA_TIME_END } from 'chorale/sdk';
 import { connect, type Cluster } from '../../core/coordination/client/index.js';
 import type { NodeAuthority } from '../../core/host/authority/node-authority.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { configure, type MachineCluster } from '../../core/sim/configured/cluster.js';
 import type { ConfiguredClusterOptions } from '../../core/sim/configured/types.js';
+import { LckLibrary, LockMode } from '../../plugins/lck/index.js';
 
 const section = (name: string, ...lines: string[]): string => `${name} {\n${lines.join('\n')}\n}\n`;
 const idsOf = (size: number): number[] => Array.from({ length: size }, (_, at) => at + 1);
@@ -23,14 +25,16 @@ export const POWER_SWITCH = section(
     section('node', `name: n${id}`, section('method', 'name: power', section('device', 'name: pdu', `port: ${id}`))),
   ),
 );
+export const WORK_SERVICES = ['amf', 'lck'].map((name) => section('service', `name: chorale/${name}`)).join('');
 export const CLUSTER_CONF = `<cluster name="pair" config_version="1">
   <cman transport="udpu" two_node="1" expected_votes="1"/><totem token="1000" secauth="off"/>
   <clusternodes><clusternode name="n1" nodeid="1"/><clusternode name="n2" nodeid="2"/></clusternodes>
 </cluster>`;
 
 const SWITCH_MS = 3000;
+const APPLICATION = { nodes: ['n1', 'n2'], components: { web: { command: '/opt/web' } } };
 
-/** A cluster of simulated machines that checks, every 20 ms, that only one of its rings has authority. */
+/** A cluster of simulated machines that checks, every 20 ms, that only one of its rings has authority, and AMF runs one copy. */
 export class WatchedCluster {
   /** The power switch answers. */
   hasSwitch = true;
@@ -54,7 +58,12 @@ export class WatchedCluster {
     const cluster = new WatchedCluster();
     const log = (line: string): void => void cluster.log.push(line);
     cluster.simulated = await configure(SimulatedCluster, file, { seed: 1, log, ...options });
-    for (const node of cluster.simulated.nodeIds) cluster.installSwitch(node);
+    for (const node of cluster.simulated.nodeIds) {
+      cluster.installSwitch(node);
+      const machine = cluster.simulated.machine(node);
+      machine.install('/opt/web', () => undefined);
+      machine.writeFile('amf.json', JSON.stringify({ applications: { shop: APPLICATION } }));
+    }
     return cluster;
   }
 
@@ -64,7 +73,15 @@ export class WatchedCluster {
 
   /** The running nodes with `mayDecide`. */
   get deciding(): number[] {
-    return this.simulated.nodeIds.filter((node) => this.isRunning(node) && this.authority(node).mayDecide);
+    return this.simulated.nodeIds.filter((node) => this.isRunning(node) && this.authority(node)?.mayDecide);
+  }
+
+  /** The nodes that run the application of a file with `WORK_SERVICES`. */
+  get copies(): number[] {
+    const { simulated } = this;
+    return simulated.nodeIds.filter((node) =>
+      simulated.machine(node).processes.some(({ command }) => command.program === '/opt/web'),
+    );
   }
 
   async run(milliseconds: number): Promise<void> {
@@ -74,6 +91,7 @@ export class WatchedCluster {
       const rings = new Set(this.deciding.map((node) => String(simulated.node(node).members)));
       const areDisjoint = [...rings].every((ring) => !ring.includes(','));
       if (rings.size > 1 && areDisjoint) throw simulated.failure(`nodes ${this.deciding} decide apart`);
+      if (this.copies.length > 1) throw simulated.failure(`nodes ${this.copies} run the application`);
     }
   }
 
@@ -85,6 +103,21 @@ export class WatchedCluster {
       () => this.written.push(key) > 0,
       () => false,
     );
+  }
+
+  /** Requests an exclusive LCK lock without a time limit. The result says whether the program has it at the moment. */
+  lock(node: number): { readonly isHeld: boolean } {
+    const lock = { isHeld: false };
+    const callbacks = { lockStripped: () => void (lock.isHeld = false) };
+    new LckLibrary(this.simulated.program(node))
+      .initialize(callbacks, B_01_01, { dispatch: 'automatic' })
+      .then((lck) => lck.resourceOpen('R', 1, SA_TIME_END))
+      .then((resource) => resource.lock(LockMode.EX, 0, 0n, SA_TIME_END))
+      .then(
+        () => (lock.isHeld = true),
+        () => undefined,
+      );
+    return lock;
   }
 
   /** Ends all faults, and waits until all nodes are voters again. */

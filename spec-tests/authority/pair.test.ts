@@ -65,6 +65,7 @@ describe('the authority', () => {
         await expectOnly(1);
         await expectWait(2, 'chorale fence ack 1');
         expect(cluster.authority(2).mayAct).to.equal(false);
+        expect(cluster.log.join('\n')).not.to.include('this node has no quorum');
         await expectNoLoss();
       });
 
@@ -129,6 +130,16 @@ describe('the authority', () => {
       await expectOnly(restarted);
     });
   }
+
+  it('waits on the first node of a new pair, whose disk might be a replacement, until the operator says otherwise', async () => {
+    cluster = await WatchedCluster.create(fileOf(2));
+    cluster.simulated.partition([1], [2]);
+    await cluster.simulated.start();
+    await expectWait(1, 'cannot tell a new pair');
+    await cluster.simulated.settled(acceptLoss(cluster.simulated.node(1).host, 'coordination'));
+    await expectOnly(1);
+    await expectNoLoss();
+  });
 
   it('follows the same rule without the coordination service', async () => {
     cluster = await WatchedCluster.form(fileOf(2, TWO_NODE, 'system {\ncoordination: no\n}\n'));

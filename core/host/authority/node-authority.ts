@@ -95,8 +95,7 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
   get obstacle(): string | undefined {
     if (!this.provider.quorate) return NO_QUORUM;
     if (!this.isSynchronized || this.currentLease.exclusiveAt !== Infinity) return undefined;
-    if (this.epochs !== undefined)
-      return this.epochs.obstacle && `another partition may be active: ${this.epochs.obstacle}`;
+    if (this.epochs !== undefined) return this.epochs.obstacle;
     const absent = this.votersUnder(this.sources.rules()).filter((node) => !this.members.includes(node));
     return `the ring has no majority of the nodes; start or reconnect ${nodeList(absent)}`;
   }

@@ -24,6 +24,8 @@ export interface Availability {
   readonly awaitsChanges?: true;
   /** @internal With `awaitsChanges`: a fencing, which is probably under way, ends the wait. */
   readonly awaitsFencing?: true;
+  /** @internal In place of `awaitsChanges`: the log may lack changes, but no other ring has gone on, so a state in memory has all. */
+  readonly awaitsLog?: true;
   /** @internal The state is empty or in the middle of the replay. A node without quorum is `unavailable` even then. */
   readonly isLoading?: true;
   /** The cause and the remedy. Empty while the service is serving. */
@@ -38,6 +40,12 @@ export function recovering(text: string): Availability {
 
 export function unavailable(reason: UnavailableReason, text: string): Availability {
   return { state: 'unavailable', reason, text };
+}
+
+/** The same wait on a ring that has its lease. */
+export function despiteLease(wait: Availability): Availability {
+  const { awaitsChanges, ...others } = wait;
+  return awaitsChanges ? { ...others, awaitsLog: true } : wait;
 }
 
 export const NO_QUORUM = unavailable('no-quorum', 'this node has no quorum; start or reconnect the missing nodes');

@@ -9,7 +9,7 @@ import type { LocalCopy } from './local-copy.js';
 import { Report } from './messages.proto.js';
 import type { Rounds } from './rounds.js';
 import { standingOf, type Standing } from './standing.js';
-import { sameVoters } from './voters.js';
+import { sameVoters, withWitness } from './voters.js';
 import { ELECTION_VERSION, STOPPED_RUN, type Report as DecodedReport } from './wire.js';
 
 interface ReportSources<S> {
@@ -42,10 +42,11 @@ export class Candidacy<S> {
     const { epochLease, copy } = this;
     const tieVote = epochLease.vote;
     const voters = copy.machine.start?.voters;
-    if (tieVote === TieVote.NONE || voters === undefined || !dependsOn(voters, copy.context.nodeId))
+    const { nodeId } = copy.context;
+    if (tieVote === TieVote.NONE || voters === undefined || !withWitness(voters).nodes.includes(nodeId))
       return { tieVote, unbroken: false };
     const stopped = epochLease.stoppedVoter;
-    return { tieVote, unbroken: epochLease.isUncontested, ...(stopped && { stopped }) };
+    return { tieVote, unbroken: dependsOn(voters, nodeId) && epochLease.isUncontested, ...(stopped && { stopped }) };
   }
 
   standing(): Standing {
@@ -64,7 +65,9 @@ export class Candidacy<S> {
     const { quorumVotes, restartQuorumVotes } = context.cluster!.rules();
     const { dispute } = this.sources.divergence;
     const { sightings } = this.copy.metadata;
-    this.epochLease.reporting(standing.resigns);
+    // The other half needs no disk of a witness, so it can go on with any report of one. A node that is alone resigns to nobody.
+    const isWitness = this.copy.machine.start?.voters.witness === context.nodeId;
+    this.epochLease.reporting((standing.resigns || isWitness) && this.sources.rounds.ringMembers.length > 1);
     this.reportedVote = JSON.stringify(this.vote);
     this.copy.noteNewcomer();
     return Report.encode({

@@ -1,6 +1,6 @@
 import { nodeList } from '../../base/node-list.js';
 import { stays, type Departure, type DepartureAnswer } from '../../host/departure.js';
-import { blocksOthers, needsDevice, needsFencing } from './authority.js';
+import { mayGoOn } from './authority.js';
 import { ELECTING, type Availability } from './availability.js';
 import { elect } from './election.js';
 import { hasBegun, type EpochView } from './epoch-view.js';
@@ -173,7 +173,7 @@ function canGoOn(voters: Voters, listed: Voters, departure: Departure, counts: N
   if (voters.unanimous) {
     // A voter that leaves on purpose resigns first, so a single other one is enough.
     if (kind !== 'failure') return votingNodes(voters).some(has);
-    return blocksOthers(voters, has) || needsDevice(voters, has) || needsFencing(voters, has);
+    return mayGoOn(voters, has);
   }
   if (kind !== 'removal') return isMajority(voters, has);
   // The old voters, with those that are being removed, commit the change to the new ones.

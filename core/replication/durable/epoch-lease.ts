@@ -7,15 +7,15 @@ import {
   TieRule,
   TieVote,
   blocksOthers,
+  isOtherHalf,
   needsDevice,
   needsFencing,
-  provesStop,
   withTieRule,
 } from './authority.js';
 import type { Plan } from './election.js';
 import type { StoppedVoter, Voters } from './messages.proto.js';
 import type { PairWatch } from './pair.js';
-import { sameVoters } from './voters.js';
+import { isMajority, sameVoters, withWitness } from './voters.js';
 
 /** An epoch's voters, and those of its members that have been on every ring of this node since. */
 interface Backing {
@@ -24,7 +24,7 @@ interface Backing {
 }
 
 /**
- * Applies the rule of authority.ts to time. The lease begins when an epoch is committed. The ring renews it for as long as the epoch's
+ * Applies the rule of authority.ts to time. The lease begins when an epoch is committed, or when only disks prevent that. The ring renews it for as long as the epoch's
  * surviving members block any other successor; from then on, only the next commit does.
  */
 export class EpochLease implements AuthorityLease {
@@ -90,7 +90,7 @@ export class EpochLease implements AuthorityLease {
     const stopped = this.stoppedVoter;
     return this.backings.every(({ voters, survivors }) => {
       const has = (node: number): boolean => survivors.has(node);
-      return blocksOthers(voters, has) || (hasDevice && needsDevice(voters, has)) || provesStop(voters, stopped);
+      return blocksOthers(voters, has) || (hasDevice && needsDevice(voters, has)) || isOtherHalf(voters, stopped);
     });
   }
 
@@ -115,36 +115,26 @@ export class EpochLease implements AuthorityLease {
     if (this.tieVote === 'offered') this.tieVote = plan === undefined || isNeeded ? 'held' : 'given up';
     this.isInUse = plan?.start.voters.unanimous === true && plan.start.voters.tieRule === TieRule.device;
     if (plan === undefined) return;
-    this.pair.decided(plan, plan.last.epoch === lastEpoch);
+    this.prepare(plan, lastEpoch);
     const backing = this.backingOf(plan);
-    const { votes } = this.cluster.rules();
-    const hasMissedEpochs = !plan.isNewCluster && (this.holders.size === 0 || plan.last.epoch !== lastEpoch);
-    if (hasMissedEpochs) this.addHolders(votes.size > 0 ? votes.keys() : [UNLISTED], this.lengthFor(undefined));
-    this.addHolders(backing.survivors, this.lengthFor(backing.voters));
     if (!this.backings.some(({ voters }) => sameVoters(voters, backing.voters))) this.backings.push(backing);
   }
 
   /** The epoch's first entry is committed, and the ring has not changed since. */
   committed(plan: Plan, ringMembers: readonly number[]): void {
-    const { contact, holders } = this;
-    for (const [node, lengthMs] of holders) {
-      if (ringMembers.includes(node)) continue;
-      const endsAt = leaseEndOf(node, Math.max(lengthMs, this.lengthMs), contact, this.clock.now());
-      this.othersEndAt = Math.max(this.othersEndAt, endsAt);
-    }
-    const backing = this.backingOf(plan);
-    // A member that has lost quorum is still on the ring, and has only just told its programs.
-    const isLeftOut = (node: number): boolean => !backing.survivors.has(node);
-    if (this.backings.some(({ survivors }) => [...survivors].some(isLeftOut)))
-      this.othersEndAt = Math.max(this.othersEndAt, this.clock.now() + NOTICE_MS);
-    this.backings = [backing];
+    this.begin([this.backingOf(plan)], ringMembers);
     this.pair.committed(plan.start.voters);
-    this.last = undefined;
     this.tieVote = 'held';
-    this.hasLostHolder = false;
-    this.isSupported = true;
-    holders.clear();
-    this.addHolders(ringMembers, this.lengthMs);
+  }
+
+  /**
+   * The round would have chosen `plan` if all disks worked. Nothing is stored, so the lease rests on `stored`, the voters of the
+   * latest log, and this node regains no vote. Call it before `decided`.
+   */
+  beginUnstored(plan: Plan, stored: readonly Voters[], lastEpoch: number, ringMembers: readonly number[]): void {
+    this.prepare(plan, lastEpoch);
+    const backings = stored.map((voters) => this.backingOf(plan, voters));
+    this.begin(backings, ringMembers);
   }
 
   /** All other nodes may be on another ring. */
@@ -154,7 +144,9 @@ export class EpochLease implements AuthorityLease {
     for (const { voters, survivors } of this.backings) {
       for (const node of survivors) if (!nodes.includes(node)) survivors.delete(node);
       const has = (node: number): boolean => survivors.has(node);
-      const keepsLease = blocksOthers(voters, has) || (needsFencing(voters, has) && this.pair.isFencedFirst);
+      const blocks = blocksOthers(voters, has) || (needsFencing(voters, has) && this.pair.isFencedFirst);
+      // A half that has resigned cannot rule out that the other one goes on with its consent.
+      const keepsLease = blocks && (this.tieVote === 'held' || !voters.unanimous || isMajority(voters, has));
       if (!keepsLease) this.last ??= { confirmedAt: this.confirmedAt, lengthMs: this.lengthMs };
     }
   }
@@ -163,9 +155,38 @@ export class EpochLease implements AuthorityLease {
     return this.cluster.rules().tieBreaker ?? LOWEST_NODE;
   }
 
-  private backingOf({ start }: Plan): Backing {
+  /** The members of this plan may get a lease. */
+  private prepare(plan: Plan, lastEpoch: number): void {
+    this.pair.decided(plan, plan.last.epoch === lastEpoch);
+    const { voters, survivors } = this.backingOf(plan);
+    const { votes } = this.cluster.rules();
+    const hasMissedEpochs = !plan.isNewCluster && (this.holders.size === 0 || plan.last.epoch !== lastEpoch);
+    if (hasMissedEpochs) this.addHolders(votes.size > 0 ? votes.keys() : [UNLISTED], this.lengthFor(undefined));
+    this.addHolders(survivors, this.lengthFor(voters));
+  }
+
+  private begin(backings: Backing[], ringMembers: readonly number[]): void {
+    const { contact, holders } = this;
+    for (const [node, lengthMs] of holders) {
+      if (ringMembers.includes(node)) continue;
+      const endsAt = leaseEndOf(node, Math.max(lengthMs, this.lengthMs), contact, this.clock.now());
+      this.othersEndAt = Math.max(this.othersEndAt, endsAt);
+    }
+    // A member that has lost quorum is still on the ring, and has only just told its programs.
+    const isLeftOut = (node: number): boolean => !backings[0]!.survivors.has(node);
+    if (this.backings.some(({ survivors }) => [...survivors].some(isLeftOut)))
+      this.othersEndAt = Math.max(this.othersEndAt, this.clock.now() + NOTICE_MS);
+    this.backings = backings;
+    this.last = undefined;
+    this.hasLostHolder = false;
+    this.isSupported = true;
+    holders.clear();
+    this.addHolders(ringMembers, this.lengthMs);
+  }
+
+  private backingOf({ start }: Plan, voters = start.voters): Backing {
     const survivors = new Set(start.members.map(({ node }) => node));
-    return { voters: withTieRule(start.voters, this.tieBreaker), survivors };
+    return { voters: withTieRule(withWitness(voters), this.tieBreaker), survivors };
   }
 
   private addHolders(nodes: Iterable<number>, lengthMs: number): void {

@@ -2,6 +2,7 @@ import type { RingContact } from '../../base/ring.js';
 import type { AbsentNodes, StopProof } from '../../host/durability.js';
 import type { Plan } from './election.js';
 import type { StoppedVoter, Voters } from './messages.proto.js';
+import { withWitness } from './voters.js';
 
 /**
  * Decides whether the other voter of a pair has stopped **without having gone on alone**. That it has stopped is not enough, because it
@@ -77,8 +78,9 @@ export class PairWatch {
     this.proof = undefined;
   }
 
-  private otherOf({ nodes, unanimous }: Voters): number | undefined {
-    const isPair = unanimous && nodes.length === 2 && nodes.includes(this.nodeId);
+  private otherOf(voters: Voters): number | undefined {
+    const { nodes } = withWitness(voters);
+    const isPair = nodes.length === 2 && nodes.includes(this.nodeId);
     return isPair ? nodes.find((node) => node !== this.nodeId) : undefined;
   }
 }

@@ -30,9 +30,10 @@ export function standingOf<S>(
   const { nodeId, cluster, quorum } = copy.context;
   const rules = cluster!.rules();
   const { votes, ownVotes, expectedVotes, disjoint, tieBreaker = LOWEST_NODE } = rules;
-  const isUnanimous = disjoint || (mayBePair(rules) && copy.machine.start?.voters.unanimous === true);
-  // A majority goes on without a disk. Only unanimous voters have to be replaced.
-  const lagging = copy.isStoring || (isUnanimous && copy.log.health.state !== 'ok');
+  const voters = copy.machine.start?.voters;
+  const needsEachDisk = disjoint || (mayBePair(rules) && voters !== undefined && voters.nodes.length <= 2);
+  // A majority of three or more goes on without a disk.
+  const lagging = copy.isStoring || (needsEachDisk && copy.log.health.state !== 'ok');
   // A node expects one vote so that it can start alone. As the size of the cluster, that would retire every absent voter.
   const total = votes.size === 0 && expectedVotes > 1 ? expectedVotes : 0;
   return {
@@ -47,7 +48,7 @@ export function standingOf<S>(
     resigns: isStopping || lagging,
     stopping: isStopping,
     lagging,
-    storing: copy.isStoring,
+    storing: copy.isStoring && copy.log.health.state !== 'failing',
     ...(mayBePair(rules) && { pair: { hasFencer: cluster!.absent?.hasFencer === true } }),
   };
 }

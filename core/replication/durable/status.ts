@@ -25,9 +25,9 @@ export function needsOperator({ state, reason }: Availability, isUsed: boolean):
   return state === 'unavailable' && reason !== 'no-quorum' && isUsed;
 }
 
-function codeOf({ state, reason, awaitsChanges }: Availability) {
+function codeOf({ state, reason, awaitsChanges, awaitsLog }: Availability) {
   if (state !== 'unavailable') return undefined;
-  if (awaitsChanges) return 'durable-awaits-absent-node';
+  if (awaitsChanges || awaitsLog) return 'durable-awaits-absent-node';
   return reason === 'conflict' ? 'durable-states-conflict' : 'durable-unavailable';
 }
 

@@ -29,9 +29,16 @@ export function allOf(nodes: readonly number[]): Voters {
   return { ...equalVoters(nodes, false), total: 2 * nodes.length - 1 };
 }
 
+/** These voters as they would be if the disk of their witness worked. */
+export function withWitness(voters: Voters): Voters {
+  if (voters.witness === undefined) return voters;
+  const { witness, ...others } = voters;
+  return { ...others, ...equalVoters([...voters.nodes, witness], true) };
+}
+
 export function sameVoters(a: Voters, b: Voters): boolean {
-  const key = ({ nodes, votes, total, unanimous, tieRule, tieBreaker }: Voters): string =>
-    [nodes, votes, total, unanimous, tieRule, tieBreaker].join('/');
+  const key = ({ nodes, votes, total, unanimous, tieRule, tieBreaker, witness }: Voters): string =>
+    [nodes, votes, total, unanimous, tieRule, tieBreaker, witness].join('/');
   return key(a) === key(b);
 }
 

@@ -36,7 +36,9 @@ export const Fn = {
 /** In place of the number of a `BARRIER`. */
 export const COMPARISON = -1;
 /** All members must compute the same election, so a new rule applies only when each of them reports its version. */
-export const ELECTION_VERSION = 3;
+export const ELECTION_VERSION = 4;
+/** The first version that knows `Voters.witness`. */
+export const WITNESS_VERSION = 4;
 /** An `ACK` with this epoch says that its sender's catch-up has progressed. */
 export const NO_EPOCH = 0;
 /** A member that has diverged reports this run, which no engine has. The others then release what its clients own. */
