@@ -110,6 +110,26 @@ describe('management: a change that would stop work or discard data', () => {
     expect(await stops()).to.have.length(1);
   });
 
+  it("refuses to remove an application's only node until the application is locked", async () => {
+    await form(initFile(3, 'chorale/amf'));
+    const amf = await amfOn(cluster, 1);
+    const text = JSON.stringify({ applications: { shop: { ...SHOP.applications.shop, nodes: ['n3'] } } });
+    await cluster.settled(amf.perform(Operations.configure, { file: 'amf.json', text }));
+    await cluster.until(() => running.has(3), 'the start');
+    await cluster.run(1000);
+    const request = { kind: 'remove', nodeId: 3 } as const;
+    const remove = () =>
+      cluster.settled(cluster.daemon(1).merged('control').manage!(request, new AbortController().signal));
+    await rejects(remove(), /safApp=shop has no other node.*chorale amf lock/);
+    expect([...running]).to.deep.equal([3]);
+    await cluster.settled(
+      amf.perform(Operations.administer, { operation: AdminOperation.LOCK, name: 'safSi=shop,safApp=shop' }),
+    );
+    await cluster.until(() => running.size === 0, 'the stop');
+    await cluster.run(1000);
+    await remove();
+  });
+
   it('refuses to turn the durable map off at the next start', async () => {
     await form(initFile(1));
     for (const key of ['system.coordination', 'system.cluster_map'] as const) {

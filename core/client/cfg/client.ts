@@ -202,5 +202,5 @@ const hints = new Map<number, string>([
   [CsErrorCode.ERR_BUSY, ': a client refused, or did not answer in time.'],
   [CsErrorCode.ERR_EXIST, ': another shutdown request is pending.'],
   [CsErrorCode.ERR_ACCESS, ': no shutdown request is pending.'],
-  [CsErrorCode.ERR_INVALID_PARAM, ": the file has errors; see the daemon's log."],
+  [CsErrorCode.ERR_INVALID_PARAM, ": the file has errors, or would stop work or discard data; see the daemon's log."],
 ]);
