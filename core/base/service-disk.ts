@@ -51,10 +51,10 @@ export interface ServiceDisk {
 /** A disk whose requests never complete, for an engine that is only created to be checked. */
 export const IDLE_DISK: ServiceDisk = { submit: () => undefined };
 
-/** @internal The capability `storedStates`: the durable states on this node's disk, whether their services are loaded or not. */
+/** @internal The capability `storedStates`: the durable states and the snapshots on this node's disk, whether their services are loaded or not. */
 export interface StoredStates {
   /** Undefined if the state directory cannot be read. */
-  list(): readonly { readonly service: string; readonly path: string }[] | undefined;
+  list(): readonly { readonly service: string; readonly path: string; readonly isSnapshot?: true }[] | undefined;
 }
 
 /** The name of a service's directory in the state directory, which several nodes may share. */

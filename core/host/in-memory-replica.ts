@@ -36,7 +36,7 @@ export interface InMemoryReplica {
   /** Other members are fetching the state from this engine. If it is unloaded now, the ring is re-formed. */
   readonly isDonor: boolean;
   /** `acceptLoss` ends the wait for absent nodes, and returns the reason if it refuses. The SDK of release 0.7.0 lacks it. */
-  readonly quorum?: { acceptLoss?(): string | undefined };
+  readonly quorum?: { readonly isOpen?: boolean; acceptLoss?(): string | undefined };
   /** The state has something to keep. Missing up to the SDK of release 0.7.0. */
   readonly hasData?: boolean;
   /** Called before the engine's `configurationChanged`, which waits for any work that this passes to `Turns.inOrder`. */

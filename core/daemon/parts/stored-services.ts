@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import type { Condition } from '../../base/conditions.js';
 import { attempt } from '../../base/errors.js';
-import { diskDirectoryOf, type StoredStates } from '../../base/service-disk.js';
+import { diskDirectoryOf, snapshotDirectoryOf, type StoredStates } from '../../base/service-disk.js';
 import { SERVICE_IDS, USER_SERVICE_IDS } from '../../base/service-table.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import { leftStateWarning } from '../../host/name-warnings.js';
@@ -20,12 +20,21 @@ export const storedStatesPart = definePurePart('stored states', (daemon): Part =
     storedStates: ({ store }): StoredStates => ({
       list: () => {
         const stateDir = resolve(daemon.config.system.stateDir);
-        const suffix = diskDirectoryOf('', daemon.config.localNode.nodeId);
-        const names = new StoredFiles(store).list(stateDir);
+        const { nodeId } = daemon.config.localNode;
+        const files = new StoredFiles(store);
+        const names = files.list(stateDir);
         // The directory of a running node is never empty, so that means an error.
         if (names.length === 0) return undefined;
-        const states = names.filter((name) => name.endsWith(suffix));
-        return states.map((name) => ({ service: name.slice(0, -suffix.length), path: join(stateDir, name) }));
+        const ending = (suffix: string) =>
+          names
+            .filter((name) => name.endsWith(suffix))
+            .map((name) => ({ service: name.slice(0, -suffix.length), path: join(stateDir, name) }));
+        // The directory of a snapshot outlasts its file.
+        const snapshots = ending(snapshotDirectoryOf('', nodeId)).filter(({ path }) => files.list(path).length > 0);
+        return [
+          ...ending(diskDirectoryOf('', nodeId)),
+          ...snapshots.map((snapshot) => ({ ...snapshot, isSnapshot: true as const })),
+        ];
       },
     }),
   },

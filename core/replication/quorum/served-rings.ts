@@ -1,69 +1,16 @@
-import { messageOf } from '../../base/errors.js';
-import type { PluginContext } from '../../host/plugin.js';
-import { ServedRing, type Hello } from '../messages.proto.js';
+import type { Hello, ServedRing } from '../messages.proto.js';
 
-const NO_RING: ServedRing = { seq: 0, members: [], runs: [] };
-
-/**
- * The last ring that served with this node as a member. It is stored, because a restart erases the state: two quorate rings share a
- * node, and that node must be able to tell the later ring that its state is stale.
- */
-export class WitnessedRing {
-  private ring: ServedRing | undefined;
-  private isStopping = false;
-  private readonly key: string;
-
-  constructor(private readonly context: PluginContext) {
-    this.key = `node${context.nodeId}.served`;
-  }
-
-  get value(): ServedRing {
-    return (this.ring ??= this.load());
-  }
-
-  /** Undefined: the ring has nothing to lose. The number of the last one stays, because it voids older snapshots. */
-  set(ring?: ServedRing): void {
-    const { value } = this;
-    if (ring === undefined) {
-      if (value.members.length > 0) this.save({ seq: value.seq, members: [], runs: value.runs });
-    } else if (ring.seq !== value.seq || ring.isDispensable !== value.isDispensable) this.save(ring);
-  }
-
-  /** See `ServedRing.hasStopped`. */
-  markStop(): void {
-    this.isStopping = true;
-    if (this.value.members.length > 0) this.save(this.value);
-  }
-
-  private save(ring: ServedRing): void {
-    this.ring = this.isStopping ? { ...ring, hasStopped: true } : ring;
-    this.context.store.save(this.key, ServedRing.encode(this.ring));
-  }
-
-  private load(): ServedRing {
-    const { store, log, cluster } = this.context;
-    try {
-      const bytes = store.load(this.key);
-      return bytes === undefined ? NO_RING : ServedRing.decode(bytes);
-    } catch (error) {
-      log.log(
-        'warning',
-        `The state file ${this.key} is unreadable, so any node may have the state: ${messageOf(error)}`,
-      );
-      return { seq: 1, members: [...(cluster?.rules().votes.keys() ?? [])], runs: [] };
-    }
-  }
-}
+type Hellos = ReadonlyMap<number, Hello>;
 
 /** The last ring on which the state of any of these members has served. */
-export function lastServed(hellos: ReadonlyMap<number, Hello>): ServedRing | undefined {
+export function lastServed(hellos: Hellos): ServedRing | undefined {
   return latest([...hellos.values()].map(({ history }) => history?.served));
 }
 
-/** A ring that has served after every state of the members. */
+/** The last ring that is known to have served, if the members lack its state, or cannot rule out a later one. */
 export interface LostRing {
   readonly seq: number;
-  /** Its members that are absent now, or do not run the service. Their clients may still hold locks. */
+  /** The nodes that may have a later state, and are absent or do not run the service. Their clients may still hold locks. */
   readonly absent: readonly number[];
   /** A member has stopped as planned, so the absent ones may have too, and stored the state. */
   readonly mayBeStored: boolean;
@@ -74,35 +21,87 @@ export interface LostRing {
 }
 
 /** No member's state has anything to keep. */
-export function areDispensable(hellos: ReadonlyMap<number, Hello>): boolean {
+export function areDispensable(hellos: Hellos): boolean {
   return [...hellos.values()].every(({ history, lineage }) => history?.isDispensable ?? lineage === '');
 }
 
-export function lostRingOf(hellos: ReadonlyMap<number, Hello>): LostRing | undefined {
+/**
+ * A ring serves only after it has heard from every node that may have a later state than its own. Each ring that serves thus has a
+ * member of the one before, so only the absent members of the last known ring can have gone on.
+ *
+ * @param members of the ring, also those that do not run the service
+ * @param votes by node; empty without a nodelist
+ */
+export function lostRingOf(
+  hellos: Hellos,
+  members: readonly number[],
+  votes: ReadonlyMap<number, number>,
+): LostRing | undefined {
   const all = [...hellos.values()];
-  const served = lastServed(hellos);
-  const witnessed = latest(all.map(({ history }) => history?.witnessed));
-  if (witnessed === undefined || witnessed.seq <= (served?.seq ?? 0)) return undefined;
   // An engine without `requireQuorum` does not say how recent its state is.
-  if (all.some(({ run, history, lineage }) => witnessed.runs.includes(run) || (!history && lineage !== '')))
-    return undefined;
-  // A later ring would have needed one of these nodes, so the record is from an earlier cluster.
-  const knowsNoLater = (node: number): boolean => {
-    const history = hellos.get(node)?.history;
-    return history !== undefined && (history.witnessed?.seq ?? 0) <= served!.seq;
-  };
-  if (served?.members.every(knowsNoLater) === true) return undefined;
-  const { seq } = witnessed;
-  const absent = witnessed.members.filter((node) => !hellos.has(node));
-  if (absent.length === 0) return undefined;
-  const hadData = all.some(
-    ({ history }) => history?.witnessed?.seq === seq && history.witnessed.isDispensable !== true,
+  if (all.some(({ history, lineage }) => !history && lineage !== '')) return undefined;
+  const records = all.flatMap(({ history }) => history?.witnessed ?? []);
+  const witnessed = latest(records);
+  if (witnessed === undefined) return undefined;
+  const stored = latest(all.map(({ snapshot }) => (snapshot?.size ? snapshot.history?.served : undefined)));
+  const served = latest([lastServed(hellos), stored]);
+  const hasState =
+    witnessed.seq <= (served?.seq ?? 0) ||
+    all.some(({ run }) => witnessed.runs.includes(run)) ||
+    isLast(served, hellos);
+  const mayHaveMissedRing = !hasWitnesses(hellos, members, votes);
+  if (hasState && !mayHaveMissedRing) return undefined;
+
+  const last = hasState && served !== undefined && served.seq >= witnessed.seq ? served : witnessed;
+  const unknown = records.filter(({ isIncomplete }) => isIncomplete === true && mayHaveMissedRing);
+  const absent = [...new Set([last, ...unknown].flatMap((ring) => ring.members))].filter(
+    (node) => !hellos.has(node) && !last.left.includes(node),
   );
-  const isAccepted = all.some(({ history }) => history?.acceptedSeq === seq);
-  const mayBeStored = all.some(({ history }) => history?.witnessed?.hasStopped === true);
-  return { seq, absent, mayBeStored, hasData: hadData || !areDispensable(hellos), isAccepted };
+  if (hasState && absent.length === 0) return undefined;
+  const { seq } = witnessed;
+  const hadData = (ring: ServedRing): boolean => ring.members.length > 0 && ring.isDispensable !== true;
+  return {
+    seq,
+    absent,
+    mayBeStored: records.some(({ hasStopped }) => hasStopped === true),
+    hasData:
+      [...records.filter((ring) => ring.seq === seq), ...unknown].some(hadData) ||
+      (stored?.seq ?? -1) >= seq ||
+      !areDispensable(hellos),
+    isAccepted: all.some(({ history }) => history?.acceptedSeq === seq),
+  };
 }
 
+/** A later ring would have needed one of this ring's members. If none knows of one, a later record is from an earlier cluster. */
+export function isLast(ring: ServedRing | undefined, hellos: Hellos): boolean {
+  const knowsNoLater = (node: number): boolean => {
+    const history = hellos.get(node)?.history;
+    const { seq = 0, isIncomplete = false } = history?.witnessed ?? {};
+    return history !== undefined && !isIncomplete && seq <= ring!.seq;
+  };
+  return ring?.members.every(knowsNoLater) === true;
+}
+
+/**
+ * Whether the members would know of any ring that has served. That ring has shared a node with this one, because both may act. But a
+ * node knows of it only if it has run the service then, or has been on a ring with a participant all the time.
+ */
+function hasWitnesses(hellos: Hellos, members: readonly number[], votes: ReadonlyMap<number, number>): boolean {
+  const witnesses = new Set<number>();
+  for (const [node, { history }] of hellos) {
+    const { hasUnloaded = false, isIncomplete = false } = history?.witnessed ?? {};
+    if (!hasUnloaded && !isIncomplete) witnesses.add(node);
+    // Release 0.7.0 names no companions, and serves without this proof.
+    const isOld = history?.served !== undefined && history.isDispensable === undefined;
+    for (const companion of isOld ? members : (history?.companions ?? [])) witnesses.add(companion);
+  }
+  const balance = [...votes].reduce((sum, [node, count]) => sum + (witnesses.has(node) ? count : -count), 0);
+  return balance > 0 || members.every((node) => witnesses.has(node));
+}
+
+/** Of two records of one ring, the later one has seen more engines leave. */
 function latest(rings: readonly (ServedRing | undefined)[]): ServedRing | undefined {
-  return rings.reduce((best, ring) => ((ring?.seq ?? 0) > (best?.seq ?? 0) ? ring : best), undefined);
+  const isLater = (one?: ServedRing, other?: ServedRing): boolean =>
+    ((one?.seq ?? 0) - (other?.seq ?? 0) || (one?.left.length ?? 0) - (other?.left.length ?? 0)) > 0;
+  return rings.reduce((best, ring) => (isLater(ring, best) ? ring : best), undefined);
 }

@@ -8,8 +8,9 @@ import { REPLICATION } from '../conditions.js';
 import type { History, ServedRing } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
 import type { TransferResult } from '../state-transfer.js';
-import { WitnessedRing, areDispensable, lastServed, lostRingOf, type LostRing } from './served-rings.js';
+import { areDispensable, lastServed, lostRingOf, type LostRing } from './served-rings.js';
 import { VersionVector, unknownChanges, withoutChanges } from './version-vector.js';
+import { WitnessedRing } from './witnessed-ring.js';
 
 const SETTING = 'ais.require_quorum';
 
@@ -21,7 +22,7 @@ export interface Snapshots {
   /** Why they keep this ring from serving. */
   readonly obstacle: string | undefined;
   /** Called repeatedly while nothing else does. */
-  mayOffer(): void;
+  proceed(): void;
   /** Returns false unless this node has given up an unusable one. */
   acceptLoss(): boolean;
 }
@@ -39,6 +40,8 @@ export interface ServiceQuorumListener {
 /** A ring, from the end of its transfer. */
 interface CurrentRing {
   record: ServedRing;
+  /** Its members, also those that do not run the service. */
+  readonly nodes: readonly number[];
   readonly isUsed: boolean;
   readonly lost: LostRing | undefined;
   /** The participants that would serve without quorum. */
@@ -66,6 +69,8 @@ export class ServiceQuorum {
   private activatedSeq = 0;
   /** See `History.acceptedSeq`. */
   private acceptedSeq: number | undefined;
+  /** See `History.companions`. */
+  private companions: readonly number[] = [];
   private pollMs = POLL_MS.first;
   private lastConfirmation = 0;
   private confirmation: 'none' | 'sent' | 'delivered' = 'none';
@@ -99,6 +104,7 @@ export class ServiceQuorum {
       hasOwners: engine.clients.known.size > 0,
       requiresQuorum: this.isRequired,
       isDispensable: !this.hasStateToKeep,
+      companions: [...this.companions],
       ...(served && { served }),
       ...(acceptedSeq !== undefined && { acceptedSeq }),
       ...(this.isRequired && { witnessed: this.witnessed.value }),
@@ -135,6 +141,18 @@ export class ServiceQuorum {
     this.served = served;
   }
 
+  /** Precedes the hello. @param transitional the members that come from the same ring as this node */
+  ringBegins(transitional: readonly number[]): void {
+    this.companions = this.companions.filter((node) => transitional.includes(node));
+  }
+
+  /** That engine has missed the changes from here on, so its node cannot go on without this one. */
+  engineStopped(node: number): void {
+    const { served } = this;
+    if (served === undefined || !this.isOpen || this.witnessed.isStopping) return;
+    this.ring!.record = this.served = { ...this.ring!.record, left: [...served.left, node] };
+  }
+
   /** A waiting call has no error text, so the log has the cause. */
   requestPostponed(): void {
     const { cause, context } = this;
@@ -161,15 +179,14 @@ export class ServiceQuorum {
     const { awaited } = this;
     const snapshots = this.listener.snapshots();
     if (snapshots?.acceptLoss() === true) return undefined;
-    if (snapshots?.obstacle !== undefined) return snapshots.obstacle;
-    if (!this.isRequired || awaited.length === 0) return 'it waits for no node';
+    if (!this.isRequired || awaited.length === 0) return snapshots?.obstacle ?? 'it waits for no node';
     if (!this.authority.mayDecide) return this.authority.obstacle ?? 'the ring is still forming; repeat the command';
     this.accept(this.ring!.lost!);
     return undefined;
   }
 
   /** The engine is about to stop, and the last holder will store the state. */
-  planStop(): void {
+  planStop(isUnload: boolean): void {
     const { ring } = this;
     if (!this.isRequired) return;
     if (
@@ -179,7 +196,16 @@ export class ServiceQuorum {
       this.witnessed.value.seq === ring.record.seq
     )
       this.witnessed.set((ring.record = { ...ring.record, isDispensable: true }));
-    this.witnessed.markStop();
+    this.witnessed.beginStop(isUnload);
+  }
+
+  /** Returns false while the disk has yet to tell the next engine of the stop. */
+  finishStop(): boolean {
+    return !this.isRequired || this.witnessed.finishStop();
+  }
+
+  cancelStop(): void {
+    this.witnessed.cancelStop();
   }
 
   /** The messages from here on may have reached only a minority. */
@@ -189,14 +215,15 @@ export class ServiceQuorum {
   }
 
   /** All members know their roles. A joiner or a donor is activated later. */
-  transferEnded({ ringId, participants, branches, hellos }: TransferResult<unknown>): void {
+  transferEnded({ ringId, members, participants, branches, hellos }: TransferResult<unknown>): void {
     if (this.ring === undefined) this.authority.follow(() => this.check());
     const runs = branches[0]?.nodes.map((node) => hellos.get(node)!.run) ?? [];
     const nodes = [...participants.keys()];
     this.ring = {
-      record: { seq: ringId.seq, members: nodes, runs, isDispensable: areDispensable(hellos) },
+      record: { seq: ringId.seq, members: nodes, runs, left: [], isDispensable: areDispensable(hellos) },
+      nodes: members,
       isUsed: branches.length > 0,
-      lost: lostRingOf(hellos),
+      lost: lostRingOf(hellos, members, this.votes),
       unguarded: nodes.filter((node) => hellos.get(node)!.history?.requiresQuorum !== true),
       hasState: false,
       hasServed: false,
@@ -227,6 +254,11 @@ export class ServiceQuorum {
     this.check();
   }
 
+  /** Empty without a nodelist. */
+  private get votes(): ReadonlyMap<number, number> {
+    return this.context.cluster?.rules().votes ?? new Map<number, number>();
+  }
+
   private get hasStateToKeep(): boolean {
     return this.engine.hasStateToKeep() ?? this.listener.isTouched();
   }
@@ -236,18 +268,18 @@ export class ServiceQuorum {
     const stored = this.listener.snapshots()?.obstacle;
     if (!this.isRequired) return stored;
     const { awaited, engine } = this;
-    const { obstacle = stored } = this.authority;
-    if (obstacle !== undefined || awaited.length === 0) return obstacle;
+    const { obstacle } = this.authority;
+    if (obstacle !== undefined || awaited.length === 0) return obstacle ?? stored;
     const remedy = `to go on without those changes, run on any member: chorale accept-loss ${engine.name}`;
     return `${nodeList(awaited)} may have later changes; start or reconnect it, or, ${remedy}`;
   }
 
   /** The absent nodes that may have acknowledged changes which all members lack. */
   private get awaited(): readonly number[] {
-    const { ring, context } = this;
+    const { ring } = this;
     if (ring?.lost?.hasData !== true || ring.lost.isAccepted || ring.hasServed) return [];
-    const listed = context.cluster?.rules().votes;
-    const isListed = (node: number): boolean => listed === undefined || listed.size === 0 || listed.has(node);
+    const { votes } = this;
+    const isListed = (node: number): boolean => votes.size === 0 || votes.has(node);
     // Fencing does not erase a disk.
     const { absent, mayBeStored } = ring.lost;
     return absent.filter((node) => isListed(node) && (mayBeStored || !this.authority.isFenced(node)));
@@ -266,10 +298,10 @@ export class ServiceQuorum {
     if (!isCurrent) return;
     // A provider may count the votes after this service is activated.
     if (context.ring.synchronizing) return this.checkAfterToken();
-    if (snapshots?.obstacle !== undefined) return this.awaitSnapshots(snapshots, authority.mayDecide);
+    const lacksNode = this.awaited.length > 0;
+    if (snapshots?.obstacle !== undefined && !lacksNode) return this.awaitSnapshots(snapshots, authority.mayDecide);
     // No member knows what the clients of a lost ring hold, so their leases have to end first.
-    const isLacking =
-      ring.lost !== undefined && !ring.hasServed && (this.awaited.length > 0 || !authority.mayTakeOver());
+    const isLacking = lacksNode || (Boolean(ring.lost?.absent.length) && !ring.hasServed && !authority.mayTakeOver());
     // A pause of the daemon interrupts the lease, but an open service acknowledges only what its whole ring has received.
     const mayServe = authority.mayDecide || (this.isOpen && authority.obstacle === undefined);
     if (isLacking || !mayServe) {
@@ -289,10 +321,10 @@ export class ServiceQuorum {
     this.listener.confirm(++this.lastConfirmation);
   }
 
-  /** @param mayDecide the ring includes a member of every ring that has served, so it knows which snapshots are void */
+  /** @param mayDecide no absent node can have a later state than the snapshots of this ring */
   private awaitSnapshots(snapshots: Snapshots, mayDecide: boolean): void {
     this.close();
-    if (mayDecide) snapshots.mayOffer();
+    if (mayDecide) snapshots.proceed();
     this.checkLater();
   }
 
@@ -318,11 +350,12 @@ export class ServiceQuorum {
   private logLoss({ lost }: CurrentRing): void {
     if (lost === undefined || !lost.hasData) return;
     const { log, nodeId } = this.context;
+    const start = `Service ${this.engine.name} on node ${nodeId} goes on without`;
     const cause = lost.isAccepted ? 'an operator has accepted their loss' : 'it is fenced or removed';
-    log.log(
-      'warning',
-      `Service ${this.engine.name} on node ${nodeId} goes on without the last changes of ${nodeList(lost.absent)}, because ${cause}`,
-    );
+    if (lost.absent.length > 0)
+      log.log('warning', `${start} the last changes of ${nodeList(lost.absent)}, because ${cause}`);
+    else if (this.listener.snapshots() !== undefined)
+      log.log('warning', `${start} its last state, because all nodes that had it have crashed or could not store it`);
   }
 
   private checkAfterToken(): void {
@@ -336,6 +369,7 @@ export class ServiceQuorum {
 
   private serves(ring: CurrentRing): void {
     ring.hasServed = true;
+    this.companions = ring.nodes;
     if (ring.hasState) this.served = ring.record;
   }
 

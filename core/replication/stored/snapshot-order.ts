@@ -1,25 +1,31 @@
 import type { Hello, StoredMark } from '../messages.proto.js';
+import { isLast } from '../quorum/served-rings.js';
 import { includes } from '../quorum/version-vector.js';
 
-/**
- * The marks of the participants' snapshots that are not void, by node, the latest first. All members compute the same from the
- * hellos of a ring.
- */
-export function currentSnapshots(hellos: ReadonlyMap<number, Hello>): Map<number, StoredMark> {
-  const current = [...hellos].flatMap(([node, hello]) => {
-    const mark = hello.snapshot;
-    const isVoid = mark === undefined || isInMemory(hello, hellos) || isSuperseded(hello, hellos);
-    return isVoid ? [] : [{ node, mark, servedSeq: servedSeqOf(hello) }];
-  });
-  current.sort((a, b) => b.servedSeq - a.servedSeq || operationsOf(b.mark) - operationsOf(a.mark) || a.node - b.node);
-  return new Map(current.map(({ node, mark }) => [node, mark]));
+export interface CurrentSnapshot {
+  readonly node: number;
+  /** A participant has all its changes in memory. */
+  readonly isInMemory: boolean;
+  readonly isUsable: boolean;
 }
 
-/** A participant that stays has all changes of this sender's snapshot. */
+/** The participants' snapshots that are not void, the latest first. All members compute the same from the hellos of a ring. */
+export function currentSnapshots(hellos: ReadonlyMap<number, Hello>): CurrentSnapshot[] {
+  return [...hellos]
+    .filter(([, hello]) => hello.snapshot !== undefined && !isSuperseded(hello, hellos))
+    .sort(
+      ([a, one], [b, other]) =>
+        servedSeqOf(other) - servedSeqOf(one) || operationsOf(other.snapshot!) - operationsOf(one.snapshot!) || a - b,
+    )
+    .map(([node, hello]) => ({ node, isInMemory: isInMemory(hello, hellos), isUsable: hello.snapshot!.size > 0 }));
+}
+
 function isInMemory(sender: Hello, hellos: ReadonlyMap<number, Hello>): boolean {
+  // A diverged state has no lineage.
+  if (sender.hasLoaded === true) return true;
   const versions = sender.snapshot!.history?.versions;
-  return [...hellos.values()].some(({ lineage, history, isRetired }) => {
-    if (lineage === '' || history === undefined || isRetired === true) return false;
+  return [...hellos.values()].some(({ lineage, history }) => {
+    if (lineage === '' || history === undefined) return false;
     return versions ? includes(history.versions, versions) : (history.served?.seq ?? 0) >= servedSeqOf(sender);
   });
 }
@@ -33,9 +39,7 @@ function isSuperseded(sender: Hello, hellos: ReadonlyMap<number, Hello>): boolea
     // An engine that had the state on a ring has all its changes, even if it has not seen that ring serve.
     return seq > servedSeq && !(runs.includes(run) && seq <= ringSeq);
   };
-  // A later ring would have needed one of these nodes. Without one, the record is from an earlier cluster.
-  const isLast = history?.served?.members.every((node) => hellos.has(node) && !knowsLater(hellos.get(node)!)) === true;
-  return !isLast && [...hellos.values()].some(knowsLater);
+  return !isLast(history?.served, hellos) && [...hellos.values()].some(knowsLater);
 }
 
 /** An unreadable mark is at most as recent as the last ring that its node has witnessed. */

@@ -80,7 +80,7 @@ export class SnapshotStore<S> {
     this.removeFile();
   }
 
-  removeFile(): void {
+  private removeFile(): void {
     function* steps(): Steps {
       yield REMOVAL;
     }

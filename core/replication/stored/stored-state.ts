@@ -8,7 +8,7 @@ import type { KeptState } from '../kept-state.js';
 import type { Hello, StoredMark } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
 import type { ServiceQuorum, Snapshots } from '../quorum/service-quorum.js';
-import { currentSnapshots } from './snapshot-order.js';
+import { currentSnapshots, type CurrentSnapshot } from './snapshot-order.js';
 import { FORMAT, SnapshotStore, UNFINISHED, type LoadedSnapshot } from './snapshot-store.js';
 import { SnapshotWriter } from './snapshot-writer.js';
 
@@ -19,7 +19,7 @@ const UNREADABLE: StoredMark = { format: FORMAT, run: 0, size: 0, ringSeq: 0 };
 
 /** The state in memory, as the stored one sees it. */
 export interface LiveState<S> {
-  readonly quorum: Pick<ServiceQuorum, 'isRequired' | 'planStop'>;
+  readonly quorum: Pick<ServiceQuorum, 'isRequired' | 'planStop' | 'finishStop' | 'cancelStop'>;
   /** The participants that have the state; undefined while that changes. */
   holders(): readonly number[] | undefined;
   /** It has something that the nodes could not rebuild. */
@@ -35,19 +35,19 @@ export interface LiveState<S> {
  * | from | event | to |
  * | --- | --- | --- |
  * | unknown | the first ring begins | none, reading or unusable, by the mark |
- * | reading | the file is read | loaded or unusable |
- * | loaded | the ring may act, and this is its latest usable snapshot | removing |
- * | removing | the removal of the mark is on disk | removed |
- * | removed | the ring ends, and the engine takes the state | none |
- * | removing, removed | the engine retires or stops | loaded |
+ * | reading | the file is read | read or unusable |
+ * | read | nothing else keeps the ring from serving, and this is the latest snapshot that is not in memory | offered |
+ * | offered | the ring ends, and the engine takes the state | loaded |
+ * | any with a mark | all participants have the changes of all current snapshots in memory | removing |
+ * | removing | the removal of the mark is on disk, or the engine retires | none |
  * | none | the engine retires as a last holder | writing |
  * | any | the snapshot is void, or its loss is accepted | none |
  */
 type Phase<S> =
   | { readonly name: 'unknown' | 'none' }
-  | { readonly name: 'reading'; readonly mark: StoredMark }
+  | { readonly name: 'reading' | 'loaded' | 'removing'; readonly mark: StoredMark }
   | { readonly name: 'unusable'; readonly mark: StoredMark; readonly cause: string }
-  | { readonly name: 'loaded' | 'removing' | 'removed'; readonly mark: StoredMark; readonly loaded: LoadedSnapshot<S> }
+  | { readonly name: 'read' | 'offered'; readonly mark: StoredMark; readonly loaded: LoadedSnapshot<S> }
   | { readonly name: 'writing'; readonly writer: SnapshotWriter<S> };
 
 interface OwnRetirement extends Retirement {
@@ -58,15 +58,15 @@ interface OwnRetirement extends Retirement {
 }
 
 /**
- * Lets a state in memory outlast a planned stop of its last holders. The invariant is that no ring serves while one of its
- * participants has a current snapshot, and that a snapshot is void once a later ring has served. So nothing is ever answered from
- * a state that could come back from a disk.
+ * Lets a state in memory outlast a planned stop of its last holders. The invariant is that **a snapshot stays until all participants of
+ * a ring that may serve have its changes in memory, and that no ring serves before it is gone**. A snapshot whose node was absent then is
+ * void. So a crash before that moment loses nothing, and nothing is answered from a state that could come back from a disk.
  */
 export class StoredState<S> implements Snapshots {
   private phase: Phase<S> = { name: 'unknown' };
   private readonly store: SnapshotStore<S>;
-  /** See `currentSnapshots`. */
-  private awaited = new Map<number, StoredMark>();
+  /** Only a new ring changes this list, so a ring that has found a snapshot never serves. */
+  private current: readonly CurrentSnapshot[] = [];
   private ringSeq = 0;
   /** By node: the run of its engine, if that has retired. */
   private readonly retirees = new Map<number, number>();
@@ -85,21 +85,35 @@ export class StoredState<S> implements Snapshots {
     return this.retirement !== undefined;
   }
 
-  get hello(): Pick<Hello, 'snapshot' | 'isRetired'> {
+  get hello(): Pick<Hello, 'snapshot' | 'isRetired' | 'hasLoaded'> {
     const { phase } = this;
     const mark = phase.name === 'writing' ? phase.writer.mark : 'mark' in phase ? phase.mark : undefined;
     // The size of a file that is being written is still unknown.
     const snapshot = mark && { ...mark, size: phase.name === 'unusable' ? 0 : Math.max(1, mark.size) };
-    return { ...(snapshot && { snapshot }), ...(this.isRetired && { isRetired: true }) };
+    return {
+      ...(snapshot && { snapshot }),
+      ...(this.isRetired && { isRetired: true }),
+      ...(phase.name === 'loaded' && { hasLoaded: true }),
+    };
+  }
+
+  /** A participant of the last ring had the latest state on its disk. */
+  get isOnDisk(): boolean {
+    return this.current.some(({ isUsable }) => isUsable);
   }
 
   get obstacle(): string | undefined {
-    const { awaited, phase, engine, offerer } = this;
-    if (awaited.size === 0) return undefined;
+    const { current, phase, engine, offerer } = this;
+    if (current.length === 0) return undefined;
     if (offerer !== undefined)
       return `node ${offerer} is loading its stored state; if that lasts, check the disk there`;
+    const unusable = current.filter(({ isInMemory }) => !isInMemory).map(({ node }) => node);
+    if (unusable.length === 0) {
+      const nodes = nodeList(current.map(({ node }) => node));
+      return `the stored state of ${nodes} is being passed on and removed; if that lasts, check the disk there`;
+    }
     if (phase.name === 'unusable') return `${this.describe(phase.cause)}; ${remedy(engine.name, 'here')}`;
-    return `the stored state of ${nodeList([...awaited.keys()])} is unusable; ${remedy(engine.name, 'there')}`;
+    return `the stored state of ${nodeList(unusable)} is unusable; ${remedy(engine.name, 'there')}`;
   }
 
   /** Precedes the hello. */
@@ -120,34 +134,31 @@ export class StoredState<S> implements Snapshots {
   }
 
   transferEnded(hellos: ReadonlyMap<number, Hello>): void {
-    const { nodeId } = this.context;
-    this.awaited = currentSnapshots(hellos);
+    this.current = currentSnapshots(hellos);
     // A hello repeats an earlier announcement, unless that has been cancelled.
     for (const [node, { isRetired, run }] of hellos) if (isRetired === true) this.retirees.set(node, run);
-    if ('mark' in this.phase && !this.awaited.has(nodeId))
-      this.discard('notice', 'the cluster has that state or a later one');
+    if ('mark' in this.phase && !this.hasSnapshot(this.context.nodeId))
+      this.discard('notice', 'the cluster has served since then');
   }
 
-  /** A snapshot is offered only when its mark is gone for good, because the ring may then serve. */
-  mayOffer(): void {
+  proceed(): void {
     const { phase, store, context } = this;
-    if (this.offerer !== context.nodeId || this.isRetired) return;
-    if (phase.name === 'loaded') {
-      this.phase = { ...phase, name: 'removing' };
-      store.setMark(undefined);
-    } else if (phase.name === 'removing' && store.isMarkKept) {
-      this.phase = { ...phase, name: 'removed' };
-      context.synchronizeAgain?.();
-    }
+    if (this.isRetired || !('mark' in phase)) return;
+    if (phase.name === 'removing') {
+      if (store.isMarkKept) this.announce({ name: 'none' });
+    } else if (this.current.every(({ isInMemory }) => isInMemory)) {
+      if (this.live.holders() === undefined) return;
+      this.discard('info', 'all members have it in memory');
+      this.phase = { name: 'removing', mark: phase.mark };
+    } else if (phase.name === 'read' && this.offerer === context.nodeId) this.announce({ ...phase, name: 'offered' });
   }
 
   /** Returns the state that the engine has to bring to the next ring. */
   configurationEnds(): LoadedSnapshot<S> | undefined {
     const { phase } = this;
     this.retirees.clear();
-    if (phase.name !== 'removed') return undefined;
-    this.phase = { name: 'none' };
-    this.store.removeFile();
+    if (phase.name !== 'offered') return undefined;
+    this.phase = { name: 'loaded', mark: phase.mark };
     this.log('notice', 'has loaded the state that it had stored');
     return phase.loaded;
   }
@@ -170,17 +181,9 @@ export class StoredState<S> implements Snapshots {
     this.endRetirement();
   }
 
-  /** The ring must not go on waiting for a snapshot that nobody can offer. */
-  engineStopped(node: number): void {
-    if (this.awaited.has(node)) this.context.synchronizeAgain?.();
-  }
-
-  /** A snapshot that has not reached a ring yet stays on disk. */
-  keepSnapshot(): void {
-    const { phase } = this;
-    if (phase.name !== 'removing' && phase.name !== 'removed') return;
-    this.phase = { ...phase, name: 'loaded' };
-    this.store.setMark(phase.mark);
+  /** The ring must not go on waiting for that engine's snapshot, or count on its memory. */
+  engineStopped(): void {
+    if (this.current.length > 0) this.context.synchronizeAgain?.();
   }
 
   /** See `InMemoryReplica.retire`. The order of the announcements decides which holders are the last. */
@@ -197,8 +200,8 @@ export class StoredState<S> implements Snapshots {
     };
     const timer = clock.timer(decide);
     this.retirement = { step: 'other holders of its state may stop too', failure: undefined, timer, done };
-    this.keepSnapshot();
-    this.live.quorum.planStop();
+    if (this.phase.name === 'removing') this.phase = { name: 'none' };
+    this.live.quorum.planStop(!isPatient);
     this.live.announceRetirement();
     decide();
     return this.retirement;
@@ -208,14 +211,24 @@ export class StoredState<S> implements Snapshots {
   cancelRetirement(): void {
     this.retirement?.timer.stop();
     this.retirement = undefined;
+    this.live.quorum.cancelStop();
     if (this.phase.name === 'writing') this.discard('notice', 'the service goes on');
     this.context.synchronizeAgain?.();
   }
 
-  /** The node whose snapshot comes next. The others are usually void afterwards. */
+  /** The node whose snapshot comes next. That one usually has all changes of the others. */
   private get offerer(): number | undefined {
-    for (const [node, { size }] of this.awaited) if (size > 0) return node;
-    return undefined;
+    return this.current.find(({ isInMemory, isUsable }) => isUsable && !isInMemory)?.node;
+  }
+
+  private hasSnapshot(node: number): boolean {
+    return this.current.some((snapshot) => snapshot.node === node);
+  }
+
+  /** The others learn of it from the next hello. */
+  private announce(phase: Phase<S>): void {
+    this.phase = phase;
+    this.context.synchronizeAgain?.();
   }
 
   private hasRetired(node: number): boolean {
@@ -225,15 +238,16 @@ export class StoredState<S> implements Snapshots {
   /** Undefined: it is too early to tell. */
   private mustStore(isLate: boolean): boolean | undefined {
     const { live, context } = this;
+    if (!live.quorum.finishStop() && !isLate) return undefined;
     // The ring has not served, so nothing is later than the snapshot that this node has.
-    if (this.phase.name !== 'none') return this.store.isMarkKept || isLate ? false : undefined;
+    if (this.phase.name !== 'none') return false;
     const holders = live.holders();
     if (holders === undefined && !live.hasState()) return false;
     // This node's last changes may be on their way.
     if (holders === undefined || !this.hasRetired(context.nodeId)) return isLate ? live.hasState() : undefined;
     if (!live.hasState()) return false;
     // A node that has a snapshot of its own will not store this state.
-    const others = holders.filter((node) => !this.hasRetired(node) && !this.awaited.has(node));
+    const others = holders.filter((node) => !this.hasRetired(node) && !this.hasSnapshot(node));
     if (others.length === 0) return true;
     // With a copy on every node, any quorum of them can start the service. Only a required quorum voids the copies of the others.
     const running = context.cluster?.runningMembers?.() ?? others;
@@ -269,7 +283,7 @@ export class StoredState<S> implements Snapshots {
     const reading = (this.phase = { name: 'reading', mark });
     const isCancelled = (): boolean => this.phase !== reading;
     this.store.read(mark, isCancelled, (result) => {
-      if (!('error' in result)) return void (this.phase = { name: 'loaded', mark, loaded: result });
+      if (!('error' in result)) return void (this.phase = { name: 'read', mark, loaded: result });
       this.fail(mark, result.error);
       // Another member's copy need not wait for this one.
       this.context.synchronizeAgain?.();
@@ -282,7 +296,7 @@ export class StoredState<S> implements Snapshots {
     this.log('error', `waits for another node's copy, because ${text}`);
   }
 
-  private discard(level: 'notice' | 'warning', cause: string): void {
+  private discard(level: 'info' | 'notice' | 'warning', cause: string): void {
     if (this.phase.name === 'writing') this.phase.writer.cancel();
     this.phase = { name: 'none' };
     this.store.discard();
@@ -293,7 +307,7 @@ export class StoredState<S> implements Snapshots {
     return `the stored state of node ${this.context.nodeId} is unusable: ${cause}`;
   }
 
-  private log(level: 'notice' | 'warning' | 'error', text: string): void {
+  private log(level: 'info' | 'notice' | 'warning' | 'error', text: string): void {
     this.context.log.log(level, `Service ${this.engine.name} on node ${this.context.nodeId} ${text}`);
   }
 }

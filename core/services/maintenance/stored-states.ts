@@ -1,4 +1,6 @@
 import { stays, type Departure, type ServiceAnswer } from '../../host/departure.js';
+import type { HostedService } from '../../host/hosted-service.js';
+import { inMemoryReplicaOf } from '../../host/in-memory-replica.js';
 import type { PluginHost } from '../../host/plugin-host.js';
 import { MAINTENANCE } from './contract.js';
 import type { Answer, Reply } from './messages.proto.js';
@@ -13,7 +15,7 @@ export function checkStoredStates(
   departure: Departure,
 ): { unloaded: Answer[]; running: string[] } {
   if (departure.kind !== 'removal') return { unloaded: [], running: [] };
-  const used = host.services.filter(({ ready, durability }) => ready && durability?.status.isUsed);
+  const used = host.services.filter(answersForState);
   return {
     unloaded: departure.nodes.includes(nodeId) ? objectionsOf(host, nodeId) : [],
     running: stays(departure, nodeId) ? used.map(({ name }) => name) : [],
@@ -28,6 +30,13 @@ export function answersIn(replies: readonly Reply[]): ServiceAnswer[] {
     .filter(({ service, isUnloaded }) => !(isUnloaded && running.has(service)));
 }
 
+/** A service in memory serves only when it has the changes of all snapshots, or those are void. */
+function answersForState({ ready, durability, engine }: HostedService): boolean {
+  if (!ready) return false;
+  const replica = inMemoryReplicaOf(engine);
+  return durability?.status.isUsed ?? (replica?.storesState === true && replica.quorum?.isOpen === true);
+}
+
 function objectionsOf(host: PluginHost, nodeId: number): Answer[] {
   const { storedStates } = host;
   const states = storedStates === undefined ? [] : storedStates.list();
@@ -35,9 +44,10 @@ function objectionsOf(host: PluginHost, nodeId: number): Answer[] {
     const obstacle = `node ${nodeId} cannot read its state directory: correct that, or stop the node to remove it with whatever it stores`;
     return [{ service: MAINTENANCE, obstacle, catchingUp: [] }];
   }
-  return states.flatMap(({ service, path }) => {
+  return states.flatMap(({ service, path, isSnapshot }) => {
     const hosted = host.service(service);
-    if (hosted?.ready || hosted?.durability?.status.isUsed === false) return [];
+    // An engine answers only for the state in its memory.
+    if ((hosted?.ready && !isSnapshot) || hosted?.durability?.status.isUsed === false) return [];
     const obstacle =
       `node ${nodeId} stores its state without running it, and no remaining node serves that state: ` +
       `load the service on all nodes, or delete ${path} there if it is no longer used`;

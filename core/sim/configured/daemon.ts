@@ -92,8 +92,17 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
 
   /** The services that have files in the state directory. */
   get storedServices(): string[] {
-    const directories = [...this.host.machine.disk.volume.contents().keys()].map((path) => path.split('/')[0]!);
-    return [...new Set(directories)].filter((name) => !name.endsWith(SNAPSHOT_SUFFIX));
+    return this.directories.filter((name) => !name.endsWith(SNAPSHOT_SUFFIX));
+  }
+
+  /** @internal The services in memory that have a snapshot on this node's disk. */
+  get stoppedServices(): string[] {
+    const directories = this.directories.filter((name) => name.endsWith(SNAPSHOT_SUFFIX));
+    return directories.map((name) => name.slice(0, -SNAPSHOT_SUFFIX.length));
+  }
+
+  private get directories(): string[] {
+    return [...new Set([...this.host.machine.disk.volume.contents().keys()].map((path) => path.split('/')[0]!))];
   }
 
   /** Never resolves once the daemon has ended, so its asynchronous work ends with it. */

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { messageOf } from '../../base/errors.js';
 import type { PeerStates } from '../../base/peer-states.js';
-import { type StoredStates, diskDirectoryOf } from '../../base/service-disk.js';
+import { type StoredStates, diskDirectoryOf, snapshotDirectoryOf } from '../../base/service-disk.js';
 import type { Encryption } from '../../config/encryption.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { discoversNodes } from '../../config/nodes.js';
@@ -210,7 +210,16 @@ function peerStates(daemon: SimDaemon): Part {
 
 function storedStates(daemon: SimDaemon): Part {
   const { system, localNode } = daemon.config;
-  const pathOf = (service: string): string => join(system.stateDir, diskDirectoryOf(service, localNode.nodeId));
-  const list: StoredStates['list'] = () => daemon.storedServices.map((service) => ({ service, path: pathOf(service) }));
+  const stateOf = (service: string, directoryOf: typeof diskDirectoryOf) => ({
+    service,
+    path: join(system.stateDir, directoryOf(service, localNode.nodeId)),
+  });
+  const list: StoredStates['list'] = () => [
+    ...daemon.storedServices.map((service) => stateOf(service, diskDirectoryOf)),
+    ...daemon.stoppedServices.map((service) => ({
+      ...stateOf(service, snapshotDirectoryOf),
+      isSnapshot: true as const,
+    })),
+  ];
   return { capabilities: { storedStates: (): StoredStates => ({ list }) } };
 }

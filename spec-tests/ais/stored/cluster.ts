@@ -9,6 +9,10 @@ import { Programs, SERVICES } from './programs.js';
 
 export const SNAPSHOT = `ckpt${SNAPSHOT_SUFFIX}/${snapshotName(1)}`;
 
+/** The nodes of this file can differ in their services. */
+export const unmanaged = (size: number, services = SERVICES): string =>
+  initFile(size, ...services).replace('manage_config: yes', '');
+
 /** Simulated daemons with CKPT, EVT and MSG, and the steps of their operator. */
 export class StoppingCluster {
   private version = 100;
@@ -16,7 +20,7 @@ export class StoppingCluster {
   private constructor(
     readonly simulated: ConfiguredCluster,
     private readonly file: string,
-    readonly lines: readonly string[],
+    readonly lines: string[],
   ) {}
 
   static async of(file: string | number, seed = 1): Promise<StoppingCluster> {
@@ -29,6 +33,15 @@ export class StoppingCluster {
   static async started(file: string | number, seed = 1): Promise<StoppingCluster> {
     const cluster = await StoppingCluster.of(file, seed);
     await cluster.start(...cluster.simulated.nodeIds);
+    return cluster;
+  }
+
+  /** CKPT runs only on `hosts`. */
+  static async withCkptOn(hosts: readonly number[], size: number, seed = 1): Promise<StoppingCluster> {
+    const cluster = await StoppingCluster.of(unmanaged(size, SERVICES.slice(0, 1)), seed);
+    const { simulated } = cluster;
+    for (const node of simulated.nodeIds) simulated.machine(node).configuration = cluster.textOf(hosts.includes(node));
+    await cluster.start(...simulated.nodeIds);
     return cluster;
   }
 
@@ -82,11 +95,16 @@ export class StoppingCluster {
     return this.simulated.nodeIds.filter((node) => this.simulated.disk(node).volume.contents().has(SNAPSHOT));
   }
 
-  async expectWait(call: Promise<unknown>): Promise<void> {
+  logged(text: string): Promise<void> {
+    const from = this.lines.length;
+    return this.simulated.until(() => this.lines.slice(from).some((line) => line.includes(text)), text);
+  }
+
+  async expectWait(call: Promise<unknown>, milliseconds = 60_000): Promise<void> {
     let hasEnded = false;
     const end = () => (hasEnded = true);
     void call.then(end, end);
-    await this.simulated.run(60_000);
+    await this.simulated.run(milliseconds);
     expect(hasEnded, 'the call has ended').to.equal(false);
   }
 

@@ -8,11 +8,10 @@ import { encodeBlock } from '../../../core/replication/storage/blocks.js';
 import { FORMAT } from '../../../core/replication/stored/snapshot-store.js';
 import type { SimDisk } from '../../../core/sim/sim-disk.js';
 import { initFile } from '../../whole/files.js';
-import { SNAPSHOT, StoppingCluster } from './cluster.js';
+import { SNAPSHOT, StoppingCluster, unmanaged } from './cluster.js';
 import { FILLED, NONE, SERVICES } from './programs.js';
 
 const SECOND = 1_000_000_000n;
-const unmanaged = (size: number): string => initFile(size, ...SERVICES).replace('manage_config: yes', '');
 
 async function filled(file: string | number): Promise<StoppingCluster> {
   const cluster = await StoppingCluster.started(file);

@@ -13,7 +13,13 @@ export const aisQuorumMutations: readonly Mutation[] = [
     'AIS quorum: an exclusive',
   ]),
   mutation('early-reply', 'a reply waits for a quorate ring', GATE, 'this.engine.clients.hold();', ''),
-  mutation('stale-ring', 'a ring waits for later changes', GATE, 'lostRingOf(hellos)', 'undefined'),
+  mutation(
+    'stale-ring',
+    'a ring waits for later changes',
+    GATE,
+    'lostRingOf(hellos, members, this.votes)',
+    'undefined',
+  ),
   mutation(
     'always-merges',
     'a node that was left out joins',
