@@ -73,7 +73,10 @@ function waitOf(instance: Instance): string | undefined {
   const lingering = units.find(({ node }) => node.state.lingers);
   if (lingering !== undefined)
     return `it waits for takeoverDelay, because ${hostOf(lingering)} may still be stopping it`;
-  if (units[0]?.cluster.state.started !== true) return 'it waits for the other nodes, or for startupTimeout';
+  if (units[0]?.cluster.state.started !== true) {
+    const missing = units[0]?.cluster.nodes.filter(({ isUp }) => !isUp).map(({ configuration }) => configuration.host);
+    return `it waits for ${missing?.join(', ') || 'the other nodes'}, or for startupTimeout`;
+  }
   const awaited = units.find(({ state }) => state.awaits)?.state.awaits;
   if (awaited !== undefined) return `it waits until ${awaited} has stopped, which may have the same resources`;
   const found = Object.values(probeResultsOf(instance.group)).find(Boolean);

@@ -26,6 +26,7 @@ describe('AMF without the fence service: a lost node', function () {
   /** The nodes on which the agent's resource is active, and those on which its stop fails. */
   let mounted: Set<number>;
   let stuck: Set<number>;
+  let lines: string[];
   afterEach(() => cluster?.close());
 
   const copies = (): number[] =>
@@ -47,7 +48,9 @@ describe('AMF without the fence service: a lost node', function () {
     const ids = Array.from({ length: nodes }, (_, at) => at + 1);
     const list = ids.map((id) => `node {\nname: n${id}\nnodeid: ${id}\nring0_addr: 192.0.2.${id}\n}\n`).join('');
     const ring = `totem {\nversion: 2\ncluster_name: shop\nsecauth: off\n${totem}\n}\nnodelist {\n${list}}\n`;
-    cluster = await SimulatedCluster.fromConfiguration(`${ring}${sections}service {\nname: chorale/amf\n}\n`);
+    lines = [];
+    const file = `${ring}${sections}service {\nname: chorale/amf\n}\n`;
+    cluster = await SimulatedCluster.fromConfiguration(file, { log: (line) => lines.push(line) });
     [mounted, stuck] = [new Set(), new Set()];
     const shop = { nodes: ids.map((id) => (hasNodelist ? `n${id}` : `${id}`)), ...application };
     for (const id of ids) {
@@ -227,6 +230,16 @@ describe('AMF without the fence service: a lost node', function () {
     cluster.machine(owner).processes[0]!.exit(1);
     await watch(2000);
     expect(copies()).to.have.length(1);
+  });
+
+  it('is named while the others wait for it after a stop of all nodes in turn', async () => {
+    await start(PROGRAM);
+    for (const id of [1, 2, 3]) await cluster.settled(cluster.daemon(id).stop());
+    lines.length = 0;
+    await cluster.start(1, 2);
+    await cluster.run(5000);
+    expect(warningOn(1)).to.include('it waits for n3, or for startupTimeout');
+    expect(lines.join('\n')).to.include('AMF starts work when all its nodes are up, or after startupTimeout');
   });
 
   it('keeps nothing after a planned stop, even if the others then restart', async () => {
