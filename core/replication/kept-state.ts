@@ -1,3 +1,4 @@
+import { sameBytes } from '../base/bytes.js';
 import { attempt } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { MessageView } from '../base/message-view.js';
@@ -54,6 +55,16 @@ export function* copyOf<S>({ state, snapshot }: KeptState<S>, engine: EnginePort
     // The bug that the new code corrects may be in `snapshot` itself.
     return yield* copyWith(engine.snapshot);
   }
+}
+
+/** The engine's state has the same records as a new one. */
+export function isEmpty<S>({ snapshot, state, stage }: EnginePort<S>): boolean {
+  const others = encoded(snapshot(stage()))[Symbol.iterator]();
+  for (const record of encoded(snapshot(state()))) {
+    const { done, value } = others.next();
+    if (done === true || !sameBytes(record, value)) return false;
+  }
+  return others.next().done === true;
 }
 
 /** Tells an isolated engine which nodes have gone on with its state. To run the service is no proof, since a node may have started empty. */

@@ -80,14 +80,14 @@ class StopsRun {
     for (const node of this.some('up')) this.stopNode(node);
   }
 
-  async stopInTurn(nodes = this.some('up')): Promise<void> {
+  async stopInTurn(nodes: readonly number[] = this.some('up')): Promise<void> {
     for (const node of this.random.shuffled(nodes)) {
       this.stopNode(node);
       await this.simulated.run(this.random.pick([20, 300, 2000]));
     }
   }
 
-  start(nodes = this.some('down')): void {
+  start(nodes: readonly number[] = this.some('down')): void {
     for (const node of nodes) this.begin(node, 'start', this.simulated.start(node), 'up');
   }
 

@@ -13,15 +13,16 @@ const ofRefusal = breaking('a restart that would lose the latest state is refuse
 const ofLowLevel = breaking('the last copy of a low-level engine is not restarted without a refusal');
 
 const [AGREEMENT, MODE] = ['replication/handler-exceptions.ts', 'replication/memory-mode.ts'];
+const EARLIER = 'replication/memory/earlier-state.ts';
 
 /** Bugs with which an exception costs an engine in memory its state (docs/reference/plugins/replicated-engine.md). */
 export const exceptionMutations = [
   ofCall('always-isolate', AGREEMENT, 'comparesAfter = sequence', 'comparesAfter = Infinity'),
   ofOne('answer-at-once', AGREEMENT, 'this.engine.clients.suspend();', ''),
   ofRing('keep-the-lineage', AGREEMENT, 'return this.isPending ?', 'return false ?'),
-  ofKept('restart-empty', MODE, 'this.inherited = kept;', ''),
-  ofKept('lose-deadlines', MODE, 'yield* expiries.mergeInSteps([deadlines]);', ''),
-  ofKept('merge-an-old-copy', MODE, 'this.sequence = kept.sequence;', ''),
+  ofKept('restart-empty', MODE, 'this.earlier.inherited = kept;', ''),
+  ofKept('lose-deadlines', EARLIER, 'yield* expiries.mergeInSteps([deadlines]);', ''),
+  ofKept('merge-an-old-copy', EARLIER, 'this.replica.sequence = kept.sequence;', ''),
   ofEmpty('trust-any-member', 'replication/kept-state.ts', '> (own.since ?? Infinity)', '> Infinity'),
   ofRefusal('use-an-outdated-copy', 'host/restart-state.ts', "copy.kind === 'latest'", 'true'),
   ofRefusal('let-a-joiner-start-empty', MODE, 'this.refuseEmptyStart(result);', ''),
