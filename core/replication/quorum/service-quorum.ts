@@ -71,6 +71,7 @@ export class ServiceQuorum {
   private acceptedSeq: number | undefined;
   /** See `History.companions`. */
   private companions: readonly number[] = [];
+  private inheritedCompanions: readonly number[] | undefined;
   private pollMs = POLL_MS.first;
   private lastConfirmation = 0;
   private confirmation: 'none' | 'sent' | 'delivered' = 'none';
@@ -134,16 +135,23 @@ export class ServiceQuorum {
     ];
   }
 
-  /** The engine begins with the state that has this history. */
-  inherit({ versions, ringSeq, served }: History): void {
+  /**
+   * The engine begins with the state that has this history. That of an engine with the SDK of release 0.7.0 lacks the newer lists.
+   *
+   * @param isFromMemory the node has run since that state has served, and has watched the other holders
+   */
+  inherit(history: History, isFromMemory: boolean): void {
+    const { versions, ringSeq, served } = history;
     this.versions.replace(versions, new Map(), ringSeq);
     this.activatedSeq = ringSeq;
-    this.served = served;
+    this.served = served && { ...served, left: (served as Partial<ServedRing>).left ?? [] };
+    if (isFromMemory) this.inheritedCompanions = (history as Partial<History>).companions ?? history.participants;
   }
 
-  /** Precedes the hello. @param transitional the members that come from the same ring as this node */
+  /** Precedes the hello. @param transitional the members that come from the same ring as this engine */
   ringBegins(transitional: readonly number[]): void {
-    this.companions = this.companions.filter((node) => transitional.includes(node));
+    this.companions = this.inheritedCompanions ?? this.companions.filter((node) => transitional.includes(node));
+    this.inheritedCompanions = undefined;
   }
 
   /** That engine has missed the changes from here on, so its node cannot go on without this one. */

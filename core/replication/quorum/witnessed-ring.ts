@@ -14,6 +14,7 @@ export class WitnessedRing {
   private readonly key: string;
   /** An empty value says that a stop could not write the record. That takes no block of a full disk. */
   private readonly failureKey: string;
+  private hasFailure = false;
 
   constructor(private readonly context: PluginContext) {
     this.key = `node${context.nodeId}.served`;
@@ -46,22 +47,25 @@ export class WitnessedRing {
     this.ending = undefined;
   }
 
-  /** Returns false while the record is being written. */
+  /** Call it repeatedly. Returns false until the record is on disk, and leaves a note for the case that the stop does not wait. */
   finishStop(): boolean {
-    const { store } = this.context;
-    const kept = store.kept?.(this.key) ?? 'yes';
     const { members, isDispensable } = this.value;
     if (members.length === 0 || isDispensable === true) return true;
-    if (kept === 'no') store.save(this.failureKey, new Uint8Array(0));
-    return kept !== 'not yet';
+    const kept = this.context.store.kept?.(this.key) ?? 'yes';
+    if (kept !== 'not yet') this.noteFailure(kept === 'no');
+    return kept === 'yes';
   }
 
   private save(ring: ServedRing): void {
-    const { store } = this.context;
-    const isCompleted = this.value.isIncomplete === true && ring.isIncomplete !== true;
     this.ring = { ...ring, ...this.ending, left: [] };
-    store.save(this.key, ServedRing.encode(this.ring));
-    if (isCompleted) store.save(this.failureKey, Uint8Array.of(0));
+    this.context.store.save(this.key, ServedRing.encode(this.ring));
+    // The store writes in order, and the record itself now says whether it is complete.
+    if (this.ending === undefined) this.noteFailure(false);
+  }
+
+  private noteFailure(hasFailure: boolean): void {
+    if (hasFailure !== this.hasFailure) this.context.store.save(this.failureKey, new Uint8Array(hasFailure ? 0 : 1));
+    this.hasFailure = hasFailure;
   }
 
   private load(): ServedRing {
@@ -70,7 +74,8 @@ export class WitnessedRing {
     try {
       const bytes = store.load(this.key);
       const ring = bytes === undefined ? NO_RING : ServedRing.decode(bytes);
-      if (store.load(this.failureKey)?.length !== 0) return ring;
+      this.hasFailure = store.load(this.failureKey)?.length === 0;
+      if (!this.hasFailure) return ring;
       return { ...NO_RING, seq: Math.max(1, ring.seq), members: voters(), hasStopped: true, isIncomplete: true };
     } catch (error) {
       log.log(

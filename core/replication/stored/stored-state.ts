@@ -194,7 +194,9 @@ export class StoredState<S> implements Snapshots {
     let pollMs = POLL_MS.first;
     const decide = (): void => {
       const mustStore = this.mustStore(clock.now() >= limit);
-      if (mustStore === undefined) timer.start((pollMs = Math.min(POLL_MS.last, 1.5 * pollMs)));
+      // A snapshot's mark follows the record to the disk.
+      const isRecorded = this.live.quorum.finishStop() || mustStore === true || clock.now() >= limit;
+      if (mustStore === undefined || !isRecorded) timer.start((pollMs = Math.min(POLL_MS.last, 1.5 * pollMs)));
       else if (mustStore) this.write(isPatient);
       else this.endRetirement();
     };
@@ -238,7 +240,6 @@ export class StoredState<S> implements Snapshots {
   /** Undefined: it is too early to tell. */
   private mustStore(isLate: boolean): boolean | undefined {
     const { live, context } = this;
-    if (!live.quorum.finishStop() && !isLate) return undefined;
     // The ring has not served, so nothing is later than the snapshot that this node has.
     if (this.phase.name !== 'none') return false;
     const holders = live.holders();
@@ -265,6 +266,7 @@ export class StoredState<S> implements Snapshots {
       ringSeq: () => this.ringSeq,
       isPatient,
       done: (failure) => {
+        live.quorum.finishStop();
         if (failure === undefined) this.log('notice', `has stored its state (${writer.mark.size} bytes)`);
         else if (isPatient) store.noteFailure();
         this.endRetirement(failure);
