@@ -79,6 +79,20 @@ describe('the authority', () => {
         await expectNoLoss();
       });
 
+      it('is not with the lower id if that returns apart after the operator has given it up', async () => {
+        await form(file.replace('two_node: 1', 'two_node: 1\nwait_for_all: 0'));
+        const { simulated } = cluster;
+        simulated.partition([1], [2]);
+        await cluster.run(FAILOVER_MS);
+        expect(cluster.deciding).to.deep.equal([1]);
+        simulated.powerOff(1);
+        cluster.authority(2).acknowledge(1);
+        await expectOnly(2);
+        await simulated.start(1);
+        await expectWait(1, 'chorale fence ack 2');
+        await expectNoLoss();
+      });
+
       it('loses nothing if the lower id leaves the other one out early, and is killed', async () => {
         await form(file);
         const { simulated } = cluster;
@@ -128,6 +142,26 @@ describe('the authority', () => {
       await cluster.simulated.leave(restarted);
       await cluster.simulated.start(restarted);
       await expectOnly(restarted);
+    });
+  }
+
+  for (const when of ['before', 'after']) {
+    it(`returns to the lower id at each restart, once the operator has said ${when} the first that the other node is off`, async () => {
+      await form(fileOf(2));
+      const { simulated } = cluster;
+      const restart = async (): Promise<void> => {
+        await cluster.run(1000);
+        await simulated.leave(1);
+        await simulated.start(1);
+        await cluster.run(3000);
+      };
+      simulated.powerOff(2);
+      await expectOnly(1);
+      if (when === 'after') await restart();
+      cluster.authority(1).acknowledge(2);
+      await restart();
+      await expectOnly(1);
+      await expectNoLoss();
     });
   }
 

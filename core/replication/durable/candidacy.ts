@@ -6,11 +6,14 @@ import type { EpochLease } from './epoch-lease.js';
 import type { Founding } from './founding.js';
 import type { Handover } from './handover.js';
 import type { LocalCopy } from './local-copy.js';
-import { Report } from './messages.proto.js';
+import { Report, type Voters } from './messages.proto.js';
 import type { Rounds } from './rounds.js';
 import { standingOf, type Standing } from './standing.js';
 import { sameVoters, withWitness } from './voters.js';
 import { ELECTION_VERSION, STOPPED_RUN, type Report as DecodedReport } from './wire.js';
+
+/** A node's contribution to a tie. */
+type Vote = Pick<Report, 'tieVote' | 'unbroken' | 'stopped'>;
 
 interface ReportSources<S> {
   readonly rounds: Rounds;
@@ -23,7 +26,7 @@ interface ReportSources<S> {
 export class Candidacy<S> {
   /** This node's report in the current round. */
   reported: Standing | undefined;
-  private reportedVote = '';
+  private reportedVote: Vote | undefined;
   private accepted: ((error?: string) => void) | undefined;
 
   constructor(
@@ -37,16 +40,27 @@ export class Candidacy<S> {
     return this.reported !== undefined && !sameVoters(this.reported.configured, this.standing().configured);
   }
 
-  /** This node's contribution to a tie. A change of it matters only to a ring without an epoch. */
-  private get vote(): Pick<Report, 'tieVote' | 'unbroken' | 'stopped'> {
+  /** The witness is known to have stopped, which the next epoch stores. */
+  private get hasNewProof(): boolean {
+    const hasWitness = this.copy.machine.start?.voters.witness !== undefined;
+    return hasWitness && this.reportedVote?.stopped === undefined && this.vote.stopped !== undefined;
+  }
+
+  private get vote(): Vote {
     const { epochLease, copy } = this;
     const tieVote = epochLease.vote;
     const voters = copy.machine.start?.voters;
     const { nodeId } = copy.context;
-    if (tieVote === TieVote.NONE || voters === undefined || !withWitness(voters).nodes.includes(nodeId))
-      return { tieVote, unbroken: false };
+    if (voters === undefined || !withWitness(voters).nodes.includes(nodeId)) return { tieVote, unbroken: false };
+    if (tieVote === TieVote.NONE) return { tieVote, unbroken: false, ...this.acknowledgedWitness(voters) };
     const stopped = epochLease.stoppedVoter;
     return { tieVote, unbroken: dependsOn(voters, nodeId) && epochLease.isUncontested, ...(stopped && { stopped }) };
+  }
+
+  /** A voter that has restarted cannot know what its witness has done, so only the operator's word counts. */
+  private acknowledgedWitness({ witness: node }: Voters): Pick<Report, 'stopped'> {
+    const isOff = node !== undefined && this.copy.context.cluster!.absent?.proofOf(node) === 'operator';
+    return isOff ? { stopped: { node, mayHaveGoneOn: true } } : {};
   }
 
   standing(): Standing {
@@ -68,7 +82,7 @@ export class Candidacy<S> {
     // The other half needs no disk of a witness, so it can go on with any report of one. A node that is alone resigns to nobody.
     const isWitness = this.copy.machine.start?.voters.witness === context.nodeId;
     this.epochLease.reporting((standing.resigns || isWitness) && this.sources.rounds.ringMembers.length > 1);
-    this.reportedVote = JSON.stringify(this.vote);
+    this.reportedVote = this.vote;
     this.copy.noteNewcomer();
     return Report.encode({
       ...standing,
@@ -102,7 +116,7 @@ export class Candidacy<S> {
   /** Whether this node's report no longer holds, which calls for a new round. */
   isOutdated(hasEpoch: boolean): boolean {
     if (this.reported === undefined) return false;
-    const hasNewVote = !hasEpoch && this.reportedVote !== JSON.stringify(this.vote);
+    const hasNewVote = hasEpoch ? this.hasNewProof : JSON.stringify(this.reportedVote) !== JSON.stringify(this.vote);
     const standing = this.standing();
     // An epoch that has begun before this node caught up does not wait for its disk.
     const { resigns, lagging, storing } = this.reported;

@@ -123,7 +123,7 @@ export class EpochLease implements AuthorityLease {
   /** The epoch's first entry is committed, and the ring has not changed since. */
   committed(plan: Plan, ringMembers: readonly number[]): void {
     this.begin([this.backingOf(plan)], ringMembers);
-    this.pair.committed(plan.start.voters);
+    this.pair.committed(plan.start);
     this.tieVote = 'held';
   }
 

@@ -65,9 +65,11 @@ export class PairWatch {
     this.begin(hasLog ? other : undefined, this.isTieBreaker || voters.tieBreaker === other);
   }
 
-  /** This node has all that was committed before an epoch with these voters. */
-  committed(voters: Voters): void {
+  /** This node has all that was committed before this epoch. */
+  committed({ members, voters }: Plan['start']): void {
     const other = this.otherOf(voters);
+    // An absent witness has had no part in the epoch.
+    if (other !== undefined && other === this.other && !members.some(({ node }) => node === other)) return;
     this.begin(other, other !== undefined && voters.tieBreaker === other);
   }
 

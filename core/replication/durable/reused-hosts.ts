@@ -1,5 +1,5 @@
 import type { History } from './messages.proto.js';
-import { among } from './voters.js';
+import { among, withWitness } from './voters.js';
 import type { Report } from './wire.js';
 
 /* The election's rules for unused logs that an earlier cluster has left. */
@@ -13,7 +13,7 @@ export function haveNothingToLose(reports: readonly Report[]): boolean {
   const isBlank = ({ used, damaged, metadata, charter }: Report): boolean =>
     !used && !damaged && metadata.seenHistory === undefined && charter === undefined;
   const missesNobody = ({ configured, voters }: Report): boolean =>
-    [configured, ...voters].every(({ nodes }) => nodes.every(present));
+    [configured, ...voters.map(withWitness)].every(({ nodes }) => nodes.every(present));
   return reports.every((report) => isBlank(report) && missesNobody(report));
 }
 
