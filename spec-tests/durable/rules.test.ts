@@ -564,8 +564,11 @@ describe('a durable service', () => {
       await begin(options);
       expect(statusOf(1)).to.deep.include({ unanimous: true, voters: [1, 2] });
       crash(2);
-      // A change of the new epoch also stores that the epoch is committed.
       await cluster.formed(1);
+      // Without a proof, node 1 could not restart alone.
+      cluster.node(1).authority.acknowledge(2);
+      await cluster.run(1000);
+      // A change of the new epoch also stores that the epoch is committed.
       await cluster.append(1, 'a');
       crash(1);
       await cluster.together(2);
