@@ -90,6 +90,14 @@ describe('AMF components with an agent', () => {
     expect(holders()).to.deep.equal([2]);
   });
 
+  it('are stopped by the guard after the daemon has died, and by default start nowhere else', async () => {
+    const { holders, run, kill } = await threeNodes();
+    expect(holders()).to.deep.equal([1]);
+    kill(1);
+    await run(40_000);
+    expect(holders()).to.deep.equal([]);
+  });
+
   it('wait as long as the agent advises for that stop, unless takeoverDelay is written', async () => {
     const advised = await threeNodes({ file: fileOf({ commandTimeout: undefined }, {}, UNFENCED) });
     advised.first.delayMs = () => 50_000;
