@@ -28,6 +28,8 @@ export interface Attempt {
   readonly executor: number;
   /** The run of the executor's engine. */
   readonly run: number;
+  /** @internal The victim has booted and joined the executor meanwhile, so the agent may have hit only its earlier boot. */
+  isOutlived?: true;
 }
 
 /** The fencing of one victim, from its failure to the end. */

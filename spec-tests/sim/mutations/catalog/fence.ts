@@ -12,7 +12,7 @@ export const fenceMutations: readonly Mutation[] = [
     'failure-counts',
     'only a successful agent fences',
     'fence/domain.ts',
-    'if (ok) return this.fenced(',
+    'if (ok && !isVoid) return this.fenced(',
     'if (ok || !cancelled) return this.fenced(',
     ['fence: only an agent', 'fence: no work moves'],
   ),
