@@ -112,6 +112,10 @@ export class CopyCheck<S> implements CopyComparisons {
     if (this.stopping !== undefined) this.stopping.own = divergence;
   }
 
+  get isReading(): boolean {
+    return this.comparisons.isReading;
+  }
+
   changed(): void {
     this.comparisons.changed();
   }

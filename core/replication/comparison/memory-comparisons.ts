@@ -54,6 +54,11 @@ export class MemoryComparisons<S> {
     this.pause = clock.timer(() => this.task.run());
   }
 
+  /** A digest is being taken from a stable snapshot. */
+  get isReading(): boolean {
+    return this.background !== undefined;
+  }
+
   beginRing(codes: Map<number, string>, generation: number): void {
     this.codes = codes;
     this.generation = generation;

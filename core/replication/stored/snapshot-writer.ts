@@ -15,6 +15,8 @@ const POLL_MS = 2;
 
 export interface WriteOrder<S> {
   keptState(): KeptState<S>;
+  /** A join or a comparison has a stable snapshot, which another one would end. */
+  isBeingRead(): boolean;
   /** See `StoredMark.ringSeq`. */
   ringSeq(): number;
   /** A failed attempt is repeated. */
@@ -74,7 +76,8 @@ export class SnapshotWriter<S> {
     const head = this.store.headOf(kept);
     // The state of a previous engine can be read only by that engine's code.
     const state = kept.state === engine.state() ? kept.state : yield* copyOf(kept, engine);
-    const records = yield* engine.stableSnapshotInSteps(state, 0) ?? copies(engine.snapshot(state));
+    const stable = order.isBeingRead() ? undefined : engine.stableSnapshotInSteps(state, 0);
+    const records = yield* stable ?? copies(engine.snapshot(state));
     if (this.hasEnded) return;
     if (!this.limit.running) this.limit.start(DISK_WAIT_MS);
     let blocks = 0;

@@ -25,6 +25,8 @@ export interface LiveState<S> {
   /** It has something that the nodes could not rebuild. */
   hasState(): boolean;
   keptState(): KeptState<S>;
+  /** See `WriteOrder`. */
+  isBeingRead(): boolean;
   /** Multicasts `Chunk.retired`. */
   announceRetirement(): void;
 }
@@ -263,6 +265,7 @@ export class StoredState<S> implements Snapshots {
     if (live.quorum.isRequired && !this.hasRetired(context.nodeId)) engine.clients.hold();
     const writer = new SnapshotWriter(context, engine, store, {
       keptState: () => live.keptState(),
+      isBeingRead: () => live.isBeingRead(),
       ringSeq: () => this.ringSeq,
       isPatient,
       done: (failure) => {

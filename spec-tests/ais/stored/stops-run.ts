@@ -1,6 +1,8 @@
 import { inMemoryReplicaOf } from '../../../core/host/in-memory-replica.js';
 import type { KeptState } from '../../../core/replication/kept-state.js';
+import { ServedRing, StoredMark } from '../../../core/replication/messages.proto.js';
 import { encoded } from '../../../core/replication/snapshot-blocks.js';
+import { BLOCK_HEADER_BYTES, checkedBody, decodeHeader } from '../../../core/replication/storage/blocks.js';
 import { Random } from '../../../core/sim/random.js';
 import { SNAPSHOT, StoppingCluster } from './cluster.js';
 import { NONE, type Programs } from './programs.js';
@@ -191,23 +193,30 @@ class StopsRun {
     void action.then(end, end);
   }
 
-  /** The node has the acknowledged value in a finished snapshot, or in an engine that is not about to stop. */
+  /** The node has the acknowledged value in a valid snapshot, or in an engine that is not about to stop. */
   private keepsLatest(node: number): boolean {
     const disk = this.simulated.disk(node);
     const hasLatest = (records: Iterable<Uint8Array>): boolean =>
       [...records].some((bytes) => Number(/<(\d+)>/.exec(Buffer.from(bytes).toString('latin1'))?.[1]) >= this.written);
     const file = disk.volume.contents().get(SNAPSHOT);
     const isDown = this.phases.get(node) === 'down';
-    if (file !== undefined && (isDown || this.phases.get(node) === 'up') && this.hasFinished(node))
+    if (file !== undefined && (isDown || this.phases.get(node) === 'up') && this.isValid(node))
       return hasLatest([file]);
     const service = this.phases.get(node) === 'up' ? this.simulated.node(node).host.service('ckpt') : undefined;
     const kept = service && (inMemoryReplicaOf(service.engine)!.keptState() as KeptState<unknown>);
     return kept !== undefined && hasLatest(encoded(kept.snapshot(kept.state)));
   }
 
-  private hasFinished(node: number): boolean {
-    const steps = new RegExp(`ckpt on node ${node} (has stored|discards)`);
-    return this.cluster.lines.findLast((line) => steps.test(line))?.includes('has stored') === true;
+  /** The node's snapshot is finished, and no ring has served since. */
+  private isValid(node: number): boolean {
+    const { simulated } = this;
+    const bytes = simulated.disk(node).read(`ckpt.node${node}.snapshot`);
+    if (bytes === undefined || bytes.length === 0) return false;
+    const mark = StoredMark.decode(checkedBody(decodeHeader(bytes, 0, 0)!, bytes.subarray(BLOCK_HEADER_BYTES))!);
+    const records = simulated.nodeIds.flatMap((one) => simulated.disk(one).read(`ckpt.node${one}.served`) ?? []);
+    return (
+      mark.size > 0 && records.every((record) => ServedRing.decode(record).seq <= (mark.history?.served?.seq ?? 0))
+    );
   }
 
   private async check(programs: Programs): Promise<void> {
@@ -245,7 +254,9 @@ class StopsRun {
     for (const node of simulated.nodeIds) simulated.disk(node).trouble = undefined;
     for (const node of hosts) this.configure(node, true);
     await this.idle();
-    await cluster.start(...simulated.nodeIds);
+    await simulated.start();
+    await simulated.formed(...simulated.nodeIds);
+    await simulated.run(5000);
     // A stop that was interrupted or could not write leaves a wait that only an operator ends.
     for (const node of this.faults.some((fault) => fault !== 'partition') ? [...hosts, ...hosts] : []) {
       const waitsForStranger = this.faults.includes('disk') && hosts.length < simulated.nodeIds.length;
