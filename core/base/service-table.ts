@@ -57,14 +57,7 @@ export const USER_SERVICE_IDS_TEXT = `${USER_SERVICE_IDS.first} to ${USER_SERVIC
 export function remedyForMissing(service: string): string {
   const id = Object.hasOwn(SERVICE_IDS, service) ? SERVICE_IDS[service as keyof typeof SERVICE_IDS] : 0;
   if (id < SERVICE_IDS.clm || id > SERVICE_IDS.rgmanager) return 'see "chorale status"';
-  const remedy = `add a "service" section with "name: chorale/${service}" to corosync.conf, and run "chorale reload"`;
-  if (!carriesCommands(service)) return remedy;
-  return `${remedy}. It sends commands over the ring, so it also needs a key, or "secauth: off" in the totem section`;
-}
-
-/** @internal Whether a bundled service sends commands to run over the ring. */
-export function carriesCommands(service: string): boolean {
-  return service === 'amf';
+  return `add a "service" section with "name: chorale/${service}" to corosync.conf, and run "chorale reload"`;
 }
 
 /** Resolves the names that Corosync 1 and openais have for bundled plugins: `openais_x` is `chorale/x`. Any other name stays. */

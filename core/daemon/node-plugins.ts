@@ -1,7 +1,6 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { exposureOf } from '../config/exposure.js';
 import type { ClusterConfig, ServiceConfig } from '../config/model.js';
 import { DEPLOYMENTS } from '../protocol/deployment.js';
 import { DEFINITION } from '../protocol/sessions.js';
@@ -22,10 +21,9 @@ import type { Plugin } from '../host/plugin.js';
 import { describePlugin, type LoadRequest } from '../host/plugin-instance.js';
 import { keepingStates, statesToKeep } from '../host/restart-state.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
-import { bundledNameOf, carriesCommands } from '../base/service-table.js';
+import { bundledNameOf } from '../base/service-table.js';
 import { repairState, skipEntry } from './durable-repair.js';
 import { ServiceImportError, isOptional, leftOut, type LeftOutService } from './optional-services.js';
-import { exposurePart } from './parts/exposure.js';
 import type { Composition, NodeAccess } from './parts/part.js';
 
 /** An optional service and its origin. */
@@ -105,13 +103,6 @@ export async function importAtStart(importPlugin: PluginImporter, config: Cluste
   return { imported: markOptional(imported, config), failed };
 }
 
-/** The configured services that must not run on this configuration's ring. */
-export function withheldServices(services: ImportedServices, config: ClusterConfig): LeftOutService[] {
-  const cause = exposureOf(config);
-  if (cause === undefined) return [];
-  return services.flatMap(({ plugin }) => (carriesCommands(plugin.service) ? { section: plugin.section!, cause } : []));
-}
-
 export function markOptional(services: ImportedServices, config: ClusterConfig): ImportedServices {
   return services.map((one) => ({
     ...one,
@@ -166,7 +157,6 @@ export class NodePlugins {
     const { id, name } = plugin.service;
     const { host } = this.daemon.node;
     this.refuseIfDeployed(name);
-    this.refuseIfExposed(name, this.daemon.config);
     if (host.service(name) !== undefined) {
       const runs = this.plugins.find(({ service }) => service === name)?.place;
       const how =
@@ -327,7 +317,6 @@ export class NodePlugins {
     const imported = await importServices(this.daemon.importPlugin, next, wanted, true);
     const added = imported.filter(({ plugin }) => !this.isDeployed(plugin.service));
     for (const { plugin } of added) {
-      this.refuseIfExposed(plugin.service, next);
       const other = this.plugins.find((one) => one.section === undefined && one.service === plugin.service);
       if (other !== undefined) gone.push(other);
     }
@@ -342,7 +331,6 @@ export class NodePlugins {
       try {
         const repaired = await importServices(this.daemon.importPlugin, next, [section], true);
         if (this.isDeployed(repaired[0]!.plugin.service)) continue;
-        this.refuseIfExposed(repaired[0]!.plugin.service, next);
         rehearse(repaired);
         added.push(...repaired);
       } catch (error) {
@@ -414,11 +402,6 @@ export class NodePlugins {
   private refuseIfDeployed(service: string): void {
     if (this.isDeployed(service))
       throw new Error(`service ${service} is deployed: use "chorale service deploy", "rollback" or "remove"`);
-  }
-
-  private refuseIfExposed(service: string, config: ClusterConfig): void {
-    const exposure = carriesCommands(service) ? this.daemon.find(exposurePart)?.reason(config) : undefined;
-    if (exposure !== undefined) throw new Error(`service ${service} cannot be loaded: ${exposure}`);
   }
 
   private refuseIfNeeded(service: string): void {

@@ -8,7 +8,7 @@ import type { ChoraleNode, NodeBindings } from '../node/node.js';
 import { socketPath } from '../protocol/socket-path.js';
 import { KeyRing } from '../daemon/encryption/key-ring.js';
 import { checkClientSockets } from '../daemon/libqb-server.js';
-import { importAtStart, importServices, withheldServices, type ImportedServices } from '../daemon/node-plugins.js';
+import { importAtStart, importServices, type ImportedServices } from '../daemon/node-plugins.js';
 import { openAloneTransport, readKeys } from '../daemon/node-transport.js';
 import { dependencies, type DaemonOptions } from '../daemon/parts/dependencies.js';
 import { Composition } from '../daemon/parts/part.js';
@@ -53,11 +53,9 @@ export async function createDaemonNode(options: DaemonOptions): Promise<Daemon> 
   const { imported, failed } = options.invocation
     ? await importAtStart(importContained, config)
     : { imported: await importServices(importContained, config, config.services), failed: [] };
-  const withheld = withheldServices(imported, config);
-  const loaded = imported.filter(({ plugin }) => !withheld.some(({ section }) => section === plugin.section));
-  const daemon = new RunningDaemon(options, loaded);
+  const daemon = new RunningDaemon(options, imported);
   await daemon.assemble(daemon.role.openTransport);
-  daemon.get(pluginsPart).plugins.startsWithout([...failed, ...withheld]);
+  daemon.get(pluginsPart).plugins.startsWithout(failed);
   await daemon.start();
   return daemon;
 }

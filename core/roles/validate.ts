@@ -17,7 +17,7 @@ import { claimantOf } from '../daemon/claimant.js';
 import { LocalMachine } from '../daemon/machine/local-machine.js';
 import { MachineStore, StoredFiles } from '../daemon/machine/machine-store.js';
 import { importContained } from '../coordination/daemon/threads/import.js';
-import { importServices, withheldServices, type ImportedServices } from '../daemon/node-plugins.js';
+import { importServices, type ImportedServices } from '../daemon/node-plugins.js';
 import { basicFaults, fatal, lacksAddon } from '../daemon/process/basic-faults.js';
 import { DaemonExit } from '../daemon/process/exit-codes.js';
 import { stateDirectoryError } from '../daemon/process/requirements.js';
@@ -59,12 +59,6 @@ export async function validate(candidate: Candidate, installed?: Installed): Pro
   const services = importServices(importContained, config, config.services).then(withImpliedOptional);
   // A plugin that cannot be imported is reported by the dry run as a start error.
   const imported = await services.catch(() => []);
-  for (const { section, cause } of withheldServices(imported, config))
-    faults.push({
-      severity: 'warning',
-      source: section.name,
-      text: `the node will run without service "${section.name}": ${cause}`,
-    });
   if (hasAddon)
     faults.push(...fatal(Source.START, await tryNode(config, services, installed?.isRunning === false && hasAddress)));
   if (hasAddon && installed) faults.push(...fatal(Source.HOST, await checkOwnership(config)));

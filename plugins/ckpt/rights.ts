@@ -1,5 +1,5 @@
 import type { Client, OwnerId } from 'chorale/sdk/engine';
-import { checkNameRight } from 'chorale/sdk/internal';
+import { checkNameRight, type HandleRights } from 'chorale/sdk/internal';
 import { keyBytes } from 'chorale/sdk/library';
 import type { NameRequest, OpenRequest, RetentionRequest } from './messages.proto.js';
 import { OpenFlags, Operations } from './operations.js';
@@ -12,12 +12,15 @@ export function checkRights(
   id: number,
   request: unknown,
   space: CheckpointSpace,
+  handles: HandleRights,
 ): void {
   if (client.grant === undefined) return;
   if (id === Operations.open.id) {
-    const { name, flags } = request as OpenRequest;
-    checkNameRight(client, flags === OpenFlags.READ ? 'read' : 'write', name);
+    const { handle, name, flags } = request as OpenRequest;
+    handles.open(client, handle, flags === OpenFlags.READ ? 'read' : 'write', name);
   } else if (id === Operations.unlink.id) checkNameRight(client, 'write', (request as NameRequest).name);
-  else if (id === Operations.retentionSet.id)
-    checkNameRight(client, 'write', keyBytes(space.at(owner, (request as RetentionRequest).handle).name));
+  else if (id === Operations.retentionSet.id) {
+    const { handle } = request as RetentionRequest;
+    handles.checkWrite(client, handle, keyBytes(space.at(owner, handle).name));
+  }
 }

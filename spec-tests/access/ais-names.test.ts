@@ -3,9 +3,9 @@ import { B_01_01, SA_TIME_END } from '../../core/sdk/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { SimulatedProgram } from '../../core/sim/program.js';
 import ckptPlugin, { CkptLibrary } from '../../plugins/ckpt/index.js';
-import { OpenFlags as Ckpt } from '../../plugins/ckpt/operations.js';
+import { OpenFlags as Ckpt, Operations as CkptOperations } from '../../plugins/ckpt/operations.js';
 import evtPlugin, { EvtLibrary } from '../../plugins/evt/index.js';
-import { ChannelOpenFlags as Evt } from '../../plugins/evt/operations.js';
+import { ChannelOpenFlags as Evt, Operations as EvtOperations } from '../../plugins/evt/operations.js';
 import lckPlugin, { LckLibrary } from '../../plugins/lck/index.js';
 import msgPlugin, { MsgLibrary } from '../../plugins/msg/index.js';
 import { GroupPolicy } from '../../plugins/msg/operations.js';
@@ -35,6 +35,8 @@ const readCheckpoint = async (program: SimulatedProgram, name: string) =>
 const subscriber = async (program: SimulatedProgram, name: string) =>
   (await evt(program)).channelOpen(name, Evt.SUBSCRIBER, WAIT);
 
+let operatorOf: () => SimulatedProgram;
+
 const READS: Record<string, Call> = {
   'open a checkpoint for reading': readCheckpoint,
   'subscribe to a channel': subscriber,
@@ -58,6 +60,14 @@ const WRITES: Record<string, Call> = {
   'put a queue into its own group': async (program, name) => (await msg(program)).queueGroupInsert('own/a.group', name),
   'put its own queue into a group': async (program, name) =>
     (await msg(program)).queueGroupInsert(`${name}.group`, 'own/a'),
+  'reply to a message of a queue': async (program, name) => {
+    const operator = await msg(operatorOf());
+    const queue = await operator.queueOpen(name, null, 4, WAIT);
+    operator.messageSendReceive(name, { data: 'a' }, WAIT).catch(() => undefined);
+    const { senderId } = await queue.messageGet(WAIT);
+    await queue.close();
+    await (await msg(program)).messageReply({ data: 'b' }, senderId, WAIT);
+  },
   'delete a group': async (program, name) => (await msg(program)).queueGroupDelete(`${name}.group`),
   'unlink a queue': async (program, name) => (await msg(program)).queueUnlink(name),
 };
@@ -68,6 +78,7 @@ describe("a grant's prefixes in the SA Forum services", () => {
 
   before(async () => {
     cluster = new SimulatedCluster({ nodes: [1], plugins: () => [ckptPlugin, evtPlugin, lckPlugin, msgPlugin] });
+    operatorOf = () => cluster.program(1);
     cluster.start();
     await cluster.formed(1);
     const create: Call = async (operator, name) => {
@@ -94,6 +105,32 @@ describe("a grant's prefixes in the SA Forum services", () => {
 
   for (const [what, call] of Object.entries(READS))
     it(`need "read" to ${what}`, async () => expect(await deniedNames(call)).to.deep.equal(['other/a']));
+
+  it('let no client change an object through a handle that it is reopening for reading', async () => {
+    const [own, shared] = ['own/race', 'shared/race'].map((name) => new TextEncoder().encode(name));
+    const operator = cluster.program(1);
+    for (const name of ['own/race', 'shared/race']) {
+      await cluster.settled(
+        ckpt(operator).then((it) => it.checkpointOpen(name, CHECKPOINT, Ckpt.WRITE | Ckpt.CREATE, WAIT)),
+      );
+      await cluster.settled(evt(operator).then((it) => it.channelOpen(name, Evt.PUBLISHER | Evt.CREATE, WAIT)));
+    }
+    const program = programOf(cluster, 1, { uid: 7, grant: GRANT });
+    const callsOf = (library: object) =>
+      (library as { call: (...call: object[]) => Promise<unknown> }).call.bind(library);
+    const races = [
+      [await cluster.settled(ckpt(program)), CkptOperations, CkptOperations.retentionSet, Ckpt.READ],
+      [await cluster.settled(evt(program)), EvtOperations, EvtOperations.clear, Evt.SUBSCRIBER],
+    ] as const;
+    for (const [library, { open, close }, change, flags] of races) {
+      const [call, handle] = [callsOf(library), { handle: 9, channel: 9, track: false }];
+      await cluster.settled(call(open, { ...handle, name: own, flags }));
+      const calls = [call(close, handle), call(open, { ...handle, name: shared, flags })];
+      calls.push(call(change, { ...handle, duration: 0n, event: 5000n }));
+      const outcomes = await cluster.settled(Promise.all(calls.map(outcome)));
+      expect(outcomes).to.deep.equal(['done', 'done', 'SA_AIS_ERR_ACCESS']);
+    }
+  });
 
   for (const [what, call] of Object.entries(WRITES))
     it(`need "write" to ${what}`, async () => expect(await deniedNames(call)).to.deep.equal(['shared/a', 'other/a']));

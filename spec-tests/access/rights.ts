@@ -67,9 +67,9 @@ export const REQUEST_RIGHTS: Readonly<Record<string, Rows>> = {
   evt: { write: 'unlink clear', read: 'open', service: 'close publish subscribe unsubscribe taken retain' },
   lck: { write: 'open', service: 'close lock unlock purge acknowledge' },
   msg: {
-    write: 'open unlink send sendReceive groupCreate groupInsert groupRemove groupDelete',
+    write: 'open unlink send sendReceive reply groupCreate groupInsert groupRemove groupDelete',
     read: 'status track',
-    service: 'close take giveBack giveUp reply closedNow wait unwait trackStop retentionSet deliver got',
+    service: 'close take giveBack giveUp closedNow wait unwait trackStop retentionSet deliver got',
   },
   tmr: {},
   amf: {
