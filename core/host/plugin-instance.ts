@@ -145,6 +145,7 @@ export function createInstance(
       replaced: request.replaced,
       configuration: capabilities['configuration']?.(user) as ConfigurationView | undefined,
       serviceEnvironment: capabilities['serviceEnvironment']?.(user),
+      exposure: capabilities['exposure']?.(user) as PluginContext['exposure'],
       replicaObserver: capabilities['replicaObserver']?.(user),
       synchronizeAgain,
       localWork,

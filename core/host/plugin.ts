@@ -72,6 +72,8 @@ export interface PluginContext {
   readonly configuration?: ConfigurationView | undefined;
   /** @internal The capability of that name, for a defined service, which also runs on a node without it. */
   readonly serviceEnvironment?: unknown;
+  /** @internal Why the ring must carry no secret, code or command now, with the remedy. Missing on a node without a file. */
+  readonly exposure?: (() => string | undefined) | undefined;
   /** @internal The capability of that name, which only the simulator provides. */
   readonly replicaObserver?: unknown;
   /** @internal Forms a new ring of the same members, so that they receive the engine's changed announcement. */

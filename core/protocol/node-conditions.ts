@@ -207,8 +207,7 @@ export const NODE = defineConditions({
   'service-left-out': {
     severity: 'critical',
     text: 'this node runs without service "{name}": {cause}; when that is corrected, run: chorale reload',
-    notes:
-      'Its plugin could not be loaded at the [start](troubleshooting.md#the-daemon-does-not-start), or the ring [has no key](security.md#a-ring-without-a-key).',
+    notes: 'Its plugin could not be loaded at the [start](troubleshooting.md#the-daemon-does-not-start).',
   },
   'service-bugs': {
     severity: 'warning',

@@ -1,5 +1,6 @@
 import { allows, type Grant } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
+import type { LocalCommands } from './local-commands.js';
 import type { Cluster, Component } from './model/entities.js';
 import type { NodeDuty } from './node/duty.js';
 import { Operations } from './operations.js';
@@ -27,9 +28,12 @@ interface Named {
 const asPrefix = (name: string): string => `${name},`;
 
 /** For each of these components that has a `user`: the prefixes that cover it, and the components whose proxy it may be. */
-export function programUsersOf(components: readonly Component[]): [user: string, prefix: string][] {
+export function programUsersOf(
+  components: readonly Component[],
+  commands: LocalCommands,
+): [user: string, prefix: string][] {
   return components.flatMap((component) => {
-    const { user, category } = component.configuration;
+    const { user = '', category } = commands.of(component) ?? {};
     if (user === '') return [];
     const proxied = category === 'proxy' ? component.cluster.proxied.filter((one) => mayProxy(component, one)) : [];
     return [component, ...proxied].map(({ name }): [string, string] => [user.split(':')[0]!, asPrefix(name)]);

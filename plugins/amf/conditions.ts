@@ -5,8 +5,8 @@ export const AMF = defineConditions({
     severity: 'critical',
     text: 'AMF starts nothing on this node, because {obstacle}',
     notes:
-      "Either [another partition may be active](data/durable-state.md#when-a-service-waits), or the start records' disk " +
-      'fails.',
+      "Either [another partition may be active](data/durable-state.md#when-a-service-waits), the start records' disk " +
+      'fails, or the node has another AMF file on a [ring without a key](security.md#a-ring-without-a-key).',
   },
   'amf-component-failed': {
     severity: 'critical',

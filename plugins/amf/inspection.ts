@@ -76,8 +76,15 @@ export class Inspection {
         results[at] = result;
         announceIfComplete();
       };
-    inspected.forEach((agent, at) => inspectAgent(this.runner, agent, into(found.agents, at)));
-    checked.forEach((agent, at) => this.check(agent, checks[at]!, into(found.checks, at)));
+    const problem = this.context.exposure?.();
+    inspected.forEach((agent, at) => {
+      if (problem === undefined) inspectAgent(this.runner, agent, into(found.agents, at));
+      else into(found.agents, at)({ problem, parameters: [], canValidate: false });
+    });
+    checked.forEach((agent, at) => {
+      if (problem === undefined) this.check(agent, checks[at]!, into(found.checks, at));
+      else into(found.checks, at)({ objection: problem });
+    });
     announceIfComplete();
   }
 
@@ -124,6 +131,10 @@ export class Inspection {
     if (isHost === isProbe) return done({});
     runCheck(this.context.capability<Processes>('processes'), this.context.clock, agent, check, done);
   }
+}
+
+export function namesAgents({ agents, checks }: Inspect): boolean {
+  return agents.length + checks.length > 0;
 }
 
 /** Units and init scripts have no metadata. Their status tells whether they are installed. */

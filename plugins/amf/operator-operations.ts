@@ -13,6 +13,7 @@ import { SaError, type Operation } from 'chorale/sdk/library';
 import type { ClusterConfiguration } from './configuration/types.js';
 import type { Inspection } from './inspection.js';
 import type { Loader } from './loader.js';
+import type { LocalCommands } from './local-commands.js';
 import type { Editable, Move } from './messages.proto.js';
 import { entityOf, whyUnstable } from './model/administration.js';
 import { displacerOf } from './model/apart.js';
@@ -38,6 +39,7 @@ interface Dependencies {
   readonly turns: Turns;
   readonly duty: NodeDuty;
   readonly loader: Loader;
+  readonly commands: LocalCommands;
   readonly storage: Storage;
   readonly inspection: Inspection;
   readonly followers: Set<OwnerId>;
@@ -138,6 +140,7 @@ function editable(dependencies: Dependencies): Editable {
   const { definition, configuration } = dependencies.state();
   const hasQuorum = context.quorum.quorate;
   if (!dependencies.isMember(context.nodeId)) throw new SaError('ERR_TRY_AGAIN', 'AMF is starting');
+  if (storage.missingText !== undefined) throw new SaError('ERR_BAD_OPERATION', `on this node, ${storage.missingText}`);
   if (hasQuorum ? !storage.isCurrent : definition.source === undefined) {
     const cause = hasQuorum ? 'AMF is loading its stored configuration' : 'this node has no quorum';
     throw new SaError('ERR_TRY_AGAIN', `${cause}: see "chorale status"`);
@@ -147,7 +150,9 @@ function editable(dependencies: Dependencies): Editable {
     const remedy = 'run "chorale amf load FILE" once with the file in use';
     throw new SaError('ERR_BAD_OPERATION', `the configuration was loaded without its text: ${remedy}`);
   }
-  const { file = '', text = '' } = definition.source ?? {};
+  const { file = '', text: shared = '', digest = '', isOutline } = definition.source ?? {};
+  const text = isOutline ? dependencies.commands.textOf(digest) : shared;
+  if (text === undefined) throw new SaError('ERR_TRY_AGAIN', 'AMF is loading its stored configuration');
   const { caveat } = authorityOf(context);
   const { nodes, unfenced } = dependencies.candidates();
   return {

@@ -4,6 +4,8 @@ export const RULES = {
   awaitsConfirmation: 6,
   /** The definition's record has an entry for each change of its text. */
   changeHistory: 6,
+  /** On a ring without a key, the state has only an outline of the configuration. */
+  outlines: 6,
 } as const;
 
 export type Rule = keyof typeof RULES;

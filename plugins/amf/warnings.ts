@@ -11,6 +11,7 @@ export function conditionsOf(
   {
     quorum,
     recordFailure,
+    missingText,
     unsavedCause,
     failedLeftovers = [],
     recordedPasswords = [],
@@ -20,7 +21,7 @@ export function conditionsOf(
   const failed = applications.flatMap((one) => one.failed);
   const looping = applications.flatMap((one) => one.crashLooping);
   const warnings: Condition[] = [];
-  const obstacle = quorum?.obstacle ?? recordFailure;
+  const obstacle = quorum?.obstacle ?? recordFailure ?? missingText;
   if (obstacle !== undefined) warnings.push(AMF.raise('amf-starts-nothing', { obstacle }));
   if (unsavedCause !== undefined) warnings.push(AMF.raise('amf-change-not-stored', { cause: unsavedCause }));
   if (failed.length > 0) {

@@ -55,12 +55,9 @@ system {\ninstance: n${id}\nstate_dir: ${host.directory}/n${id}/state\nsched_rr:
     expect(textOf(2)).to.include('token: 11000');
   });
 
-  it('runs no AMF, and says so beforehand', async () => {
-    const check = [process.execPath, join(PROJECT, 'dist/core/cli/choraled.js'), '-t', '-c', fileOf(1)];
-    expect((await host.run(ROOT, check)).text).to.match(/will run without service "chorale\/amf".*secauth: off/);
-    expect(await status(1)).to.include('runs without service "chorale/amf"');
-    await refused(run(1, 'amf', 'status'), 'needs a key');
-    await refused(run(1, 'plugin', 'load', 'chorale/amf'), 'not encrypted');
+  it('runs AMF, and refuses a command that would carry a definition', async () => {
+    expect(await status(1)).to.not.include('runs without');
+    await refused(run(1, 'amf', 'add', 'shop', 'ocf:heartbeat:Dummy', `pin=${SECRET}`), 'not encrypted');
   });
 
   it('sends no secret and no code, not even with --force', async () => {
@@ -74,7 +71,6 @@ system {\ninstance: n${id}\nstate_dir: ${host.directory}/n${id}/state\nsched_rr:
     await must(1, 'reload');
     await refused(push(textOf(1) + SETTINGS, '--force'), 'service_settings');
     await refused(push(textOf(1), '--force'), 'totem.secauth');
-    expect(await status(2)).to.include('runs without service "chorale/amf"');
     const directory = join(host.directory, 'n2');
     for (const name of readdirSync(directory).filter((one) => one !== 'state'))
       expect(readFileSync(join(directory, name), 'utf8')).to.not.include(SECRET);
@@ -83,7 +79,6 @@ system {\ninstance: n${id}\nstate_dir: ${host.directory}/n${id}/state\nsched_rr:
   it('carries all that once each node has "secauth: off", and keeps that line while it needs it', async () => {
     edit(2, 'version: 2\n', 'version: 2\nsecauth: off\n');
     await must(2, 'reload');
-    expect(await status(2)).to.not.include('runs without');
     await must(1, 'service', 'deploy', SERVICE);
     await must(1, 'service', 'call', 'counter', 'add');
     const { code, text } = await push(textOf(1) + SETTINGS);
@@ -92,20 +87,18 @@ system {\ninstance: n${id}\nstate_dir: ${host.directory}/n${id}/state\nsched_rr:
     await refused(run(1, 'reload'), 'could not go on');
   });
 
-  it('keeps a stored deployment without running it, until the ring has a key', async () => {
+  it('runs a stored deployment, and takes another when all members have a key', async () => {
     await Promise.all(NODES.map((node) => must(node, 'leave')));
     await start();
-    expect(await status(1)).to.include('the deployed service counter does not run');
+    await must(1, 'service', 'call', 'counter', 'add');
     const key = join(host.directory, 'key');
     await host.chorale('keygen', '-k', key);
     edit(1, 'version: 2\n', `version: 2\nsecauth: on\nkeyfile: ${key}\n`);
     await must(1, 'reload');
-    expect(await status(1)).to.include('until all members have loaded the key');
+    expect((await run(1, 'service', 'deploy', SERVICE)).text).to.include('until all members have loaded the key');
     edit(2, 'version: 2\n', `version: 2\nsecauth: on\nkeyfile: ${key}\n`);
     await must(2, 'reload');
-    await eventually('the counter', async () => (await run(1, 'service', 'call', 'counter', 'add')).code === 0, 30_000);
-    await must(1, 'reload');
-    expect(await status(1)).to.not.match(/runs without|does not run/);
+    await eventually('the counter', async () => (await run(1, 'service', 'deploy', SERVICE)).code === 0, 30_000);
   });
 
   it('stays encrypted after a refused reload without the key', async () => {

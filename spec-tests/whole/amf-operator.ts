@@ -1,5 +1,6 @@
 import { AisLibrary, B_01_01 } from 'chorale/sdk';
-import type { MachineCluster } from '../../core/sim/configured/cluster.js';
+import { messageOf } from '../../core/base/errors.js';
+import type { ConfiguredCluster } from '../../core/sim/configured/types.js';
 import { OpenAmf } from '../../plugins/amf/cli/open.js';
 import { Document } from '../../plugins/amf/configuration/document.js';
 import { ALL_NODES } from '../../plugins/amf/configuration/short-forms.js';
@@ -15,8 +16,8 @@ export const PROGRAM = '/opt/b/server';
 /** Adds and removes the applications of AMF. */
 export class AmfOperator {
   constructor(
-    private readonly cluster: MachineCluster,
-    private readonly isUnfenced: boolean,
+    protected readonly cluster: ConfiguredCluster,
+    protected readonly isUnfenced: boolean,
   ) {}
 
   async setUp(): Promise<void> {
@@ -34,21 +35,43 @@ export class AmfOperator {
     const { text, file, version, hasQuorum, outdated } = await amf.perform(Operations.editable, {});
     if (!hasQuorum || outdated !== undefined) throw new Error(outdated ?? 'this node has no quorum');
     const [document, path] = [Document.of(text, file), ['applications', name]];
-    const application = {
-      nodes: ALL_NODES,
-      retry: true,
-      fenceOnStopFailure: !this.isUnfenced,
-      components: { [name]: name === SECOND && this.isUnfenced ? { command: PROGRAM } : { agent: `ocf:test:${name}` } },
-    };
     if (document.has(path) !== isWanted) {
       await amf.perform(Operations.configure, {
         file: 'the stored configuration',
-        text: document.with(path, isWanted ? application : undefined).text,
+        text: document.with(path, isWanted ? this.applicationOf(name) : undefined).text,
         base: version,
         // A fault during its trial may rightly remove an application, so the checker's has none.
         ...(isWanted && name === SECOND && { trial: { application: name, spared: [] } }),
       });
     }
     amf.close();
+  }
+
+  protected applicationOf(name: string): object {
+    return {
+      nodes: ALL_NODES,
+      retry: true,
+      fenceOnStopFailure: !this.isUnfenced,
+      components: { [name]: name === SECOND && this.isUnfenced ? { command: PROGRAM } : { agent: `ocf:test:${name}` } },
+    };
+  }
+}
+
+/** On a ring without a key, each host has both applications in its own file, and a command must not change them. */
+export class AmfFileOperator extends AmfOperator {
+  /** New nodes without a nodelist cannot know of each other, so the files come when they have met. */
+  override async setUp(): Promise<void> {
+    const { cluster } = this;
+    const applications = Object.fromEntries([RESOURCE, SECOND].map((name) => [name, this.applicationOf(name)]));
+    for (const node of cluster.nodeIds) cluster.machine(node).writeFile('amf.json', JSON.stringify({ applications }));
+    const { host } = cluster.node(1);
+    await cluster.settled(host.prepareUnload('amf'));
+    host.restart('amf');
+  }
+
+  override async configure(node: number, name: string): Promise<void> {
+    const error: unknown = await super.configure(node, name, false).catch((thrown: unknown) => thrown);
+    if (error === undefined) throw new Error('AMF has taken a change on a ring without a key');
+    if (!messageOf(error).includes('the ring is not encrypted')) throw error;
   }
 }

@@ -33,12 +33,18 @@ export function fileOf(setting: Setting): string {
   );
 }
 
+/** The ring has no key and is not declared as trusted, so it carries no command. That holds for every second openais.conf. */
+export function isExposed(setting: Setting): boolean {
+  return kindOf(setting) === 'cman' || (kindOf(setting) === 'openais' && setting.seed % 16 >= 8);
+}
+
 /** A file for multicast. Only its node id differs between the hosts. */
-export function openaisConfOf({ rule, size }: Pick<Setting, 'rule' | 'size'>, node: number): string {
+export function openaisConfOf({ rule, size }: Pick<Setting, 'rule' | 'size'>, node: number, isTrusted = true): string {
+  const encryption = isTrusted ? { secauth: 'off' } : { crypto_cipher: 'none', crypto_hash: 'none' };
   const network = { ringnumber: '0', bindnetaddr: simulatedAddress(node), mcastaddr: '239.255.7.7', mcastport: '5405' };
   const totem: ClusterElement = [
     'totem',
-    { version: '2', secauth: 'off', nodeid: `${node}` },
+    { version: '2', ...encryption, nodeid: `${node}` },
     [['interface', network, []]],
   ];
   const quorum: ClusterElement = ['quorum', { provider: 'corosync_votequorum', expected_votes: `${size}` }, []];

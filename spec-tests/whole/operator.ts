@@ -4,8 +4,8 @@ import type { SimDaemon } from '../../core/sim/configured/daemon.js';
 import { addService } from '../../plugins/amf/cli/service.js';
 import { CmanClient } from '../../plugins/cman/client.js';
 import type { Setting } from '../fence/search/history.js';
-import { AmfOperator, SECOND } from './amf-operator.js';
-import { kindOf } from './configuration.js';
+import { AmfFileOperator, AmfOperator, SECOND } from './amf-operator.js';
+import { isExposed, kindOf } from './configuration.js';
 import { edited } from './files.js';
 import { registers } from './registers.js';
 
@@ -31,7 +31,7 @@ export interface Operator {
 
 export function operatorOf(setting: Setting, cluster: MachineCluster): Operator {
   const kind = kindOf(setting);
-  const amf = new AmfOperator(cluster, setting.method === 'none');
+  const amf = new (isExposed(setting) ? AmfFileOperator : AmfOperator)(cluster, setting.method === 'none');
   if (kind === 'init') return new ManagedOperator(cluster, amf);
   return kind === 'cman'
     ? new CmanOperator(cluster, setting.manager === 'amf' ? amf : undefined)

@@ -14,7 +14,7 @@ import { Property as Procedures } from '../procedures/simulated/properties.js';
 import { unequalDistances } from '../sim/cluster-run.js';
 import { PROGRAM, SECOND } from './amf-operator.js';
 import { Clients } from './clients.js';
-import { fileOf, kindOf, openaisConfOf } from './configuration.js';
+import { fileOf, isExposed, kindOf, openaisConfOf } from './configuration.js';
 import { type Operator, operatorOf } from './operator.js';
 import { Property } from './properties.js';
 import { registers } from './registers.js';
@@ -49,7 +49,8 @@ export async function wholeWorld(setting: Setting, log?: Log): Promise<WholeWorl
     ...(log && { log }),
   });
   if (kindOf(setting) === 'openais')
-    for (const id of cluster.nodeIds) cluster.machine(id).configuration = openaisConfOf(setting, id);
+    for (const id of cluster.nodeIds)
+      cluster.machine(id).configuration = openaisConfOf(setting, id, !isExposed(setting));
   const world: WholeWorld = new WholeWorld(setting, cluster, log);
   return world;
 }

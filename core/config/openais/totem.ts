@@ -28,7 +28,7 @@ function translateEncryption(file: Translation): void {
   const [secauth, cipher, hash] = ['secauth', 'crypto_cipher', 'crypto_hash'].map((key) => lineIn(totem, key));
   const request = [cipher, hash].find((line) => line !== undefined && line.value !== 'none');
   const isOff = secauth === undefined ? cipher !== undefined && hash !== undefined : secauth.value === 'off';
-  if (request === undefined && isOff) return setDefault(totem, 'secauth', 'off');
+  if (request === undefined && isOff) return;
   if (dirname(file.root.origin.file) === OPENAIS_DIRECTORY && lineIn(totem, 'key') === undefined)
     setDefault(totem, 'keyfile', join(OPENAIS_DIRECTORY, 'authkey'));
   if (cipher !== undefined && isOwnCipher(cipher.value)) return;

@@ -29,6 +29,8 @@ export interface Report {
   readonly trials: readonly { readonly id: number; readonly problem?: string }[];
   /** The services that it has loaded, or has failed to load. */
   readonly services: readonly ServiceReport[];
+  /** Why it takes no code from the ring. */
+  readonly exposure?: string | undefined;
   /** The removed services whose files it cannot delete. */
   readonly undeleted: readonly { readonly name: string; readonly problem: string }[];
 }

@@ -96,6 +96,8 @@ export class Coordinator {
       job.step = 'committing';
       return engine.order(Operations.remove, { id, service });
     }
+    const exposure = change.kind === 'deploy' ? engine.context.exposure?.() : undefined;
+    if (exposure !== undefined) return this.fail(job, `${exposure}. Then run "chorale reload"`);
     const bundle = change.kind === 'deploy' ? change.release : before!.previous;
     if (bundle === undefined) return this.fail(job, `service ${service} has no previous deployment`);
     const isSame = change.kind === 'deploy' && before?.current.hash === bundle.hash;
@@ -143,6 +145,11 @@ export class Coordinator {
     if (problems !== '') return this.fail(job, `${describe(proposal.release)} is refused ${problems}`);
 
     if (change.kind === 'deploy' && !engine.current.isStored(change.release)) {
+      // A member that takes no code would have to stop its service at the first chunk.
+      const exposed = byText(engine.members, (node) => engine.reports.get(node)?.exposure);
+      if (exposed !== '') return this.fail(job, `${describe(proposal.release)} is refused ${exposed}`);
+      const silent = engine.members.filter((node) => !engine.reports.has(node));
+      if (silent.length > 0) return void (progress.waiting = `${nodeList(silent)} to report`);
       const stored = engine.current.chunksOf(change.release).length;
       progress.waiting = `the members to store the bundle (${Math.floor((10 * stored) / change.chunks.length) * 10} %)`;
       if (stored === job.sentChunks) engine.order(Operations.chunk, change.chunks[job.sentChunks++]!);

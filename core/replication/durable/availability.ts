@@ -55,6 +55,12 @@ export const ELECTING = recovering('the members are agreeing on the latest state
 export const AWAITING_DEVICE = recovering('waiting for the quorum device to confirm its vote for this ring');
 export const CATCHING_UP = recovering('this node is catching up with the others');
 
+export const WITHHELD = unavailable(
+  'waiting',
+  'this node lacks code or commands that the others have stored, and a ring without a key does not carry them: ' +
+    'turn encryption on, or write "secauth: off", on every node',
+);
+
 export function foreignState(service: string, node: number): Availability {
   const text = `node ${node} has the state of another cluster or of a backup; to discard it, run there:`;
   return unavailable('conflict', `${text} chorale accept-loss ${service}`);

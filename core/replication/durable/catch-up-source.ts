@@ -3,11 +3,15 @@ import type { DurableLog, Position } from '../storage/durable-log.js';
 import { TransferWindow } from '../transfer-window.js';
 import type { Plan } from './election.js';
 import type { EpochContext } from './epoch.js';
+import { Part } from './messages.proto.js';
 import { PartStream } from './transfers.js';
 import { Fn, comparePositions, pair, type Fetch } from './wire.js';
 
 /** The parts on their way to one member at first. Other messages of this node wait behind them. */
 const WINDOW = 6;
+
+/** It is not the last part, so a member of 0.7.0 waits instead of asking again at once. */
+const WITHHELD: Part = { records: [], cut: false, last: false, isWithheld: true };
 
 interface Transfer {
   readonly stream: PartStream;
@@ -50,8 +54,10 @@ export class CatchUpSource<S> {
     const shared = [last, committed].find((position) => logHas(log, position));
     const reorders = this.plan.start.members.some((one) => one.node === node && one.code?.keepsOrder === true);
     const firstUsable = needsSnapshot ? machine.applied : reorders ? 0 : machine.reorderedAt;
-    if (shared !== undefined && shared.index >= firstUsable)
-      return this.begin(node, new PartStream(chunksOf(this.entries(shared.index + 1, through), [])));
+    const from = shared !== undefined && shared.index >= firstUsable ? shared.index + 1 : undefined;
+    if (this.withholds(from, through))
+      return this.context.outbox.send(Fn.PART, pair(this.plan.epoch, node, Part.encode(WITHHELD)));
+    if (from !== undefined) return this.begin(node, new PartStream(chunksOf(this.entries(from, through), [])));
     machine.capture(({ position, records }) => this.begin(node, new PartStream(chunksOf(records, []), position)));
   }
 
@@ -67,6 +73,18 @@ export class CatchUpSource<S> {
   close(): void {
     this.isClosed = true;
     this.streams.clear();
+  }
+
+  /** @param from the first entry to send; undefined for a snapshot */
+  private withholds(from: number | undefined, through: number): boolean {
+    const { log, service } = this.context;
+    if (service.confidential.exposure === undefined) return false;
+    if (from === undefined && service.confidential.withholdsState()) return true;
+    // A snapshot is taken between entries, so it may have those that are not applied yet.
+    const [first, last] = from === undefined ? [this.context.machine.applied + 1, log.lastIndex] : [from, through];
+    for (let index = Math.max(first, log.base.index + 1); index <= Math.min(last, log.lastIndex); index++)
+      if (service.confidential.withholdsEntry(log.entry(index))) return true;
+    return false;
   }
 
   private begin(node: number, stream: PartStream): void {

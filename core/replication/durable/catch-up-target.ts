@@ -17,6 +17,9 @@ const PROGRESS_INTERVAL_MS = 5000;
 export class CatchUpTarget<S> {
   /** Up to this index, the log is known to be the epoch's. */
   matched = 0;
+  /** The log lacks code or commands that this node or the source keeps off the ring. */
+  isWithheld = false;
+  private isAsking = false;
   /** The epoch's latest entries, and the index of the first. */
   private held: Uint8Array[] = [];
   private heldFrom: number;
@@ -50,11 +53,19 @@ export class CatchUpTarget<S> {
   /** Returns true when the log has all entries of the epoch so far. */
   receive(part: Part, source: number): boolean {
     const { snapshot, records, last } = part;
+    const { confidential } = this.context.service;
+    if (part.isWithheld) return this.withheld();
+    if (this.isWithheld && !this.isAsking) return false;
+    this.isWithheld = this.isAsking = false;
     const incoming = snapshot && this.incoming(source, snapshot);
     for (const { length } of records) this.bytes += length;
     incoming?.staged.loadPart(part);
     if (incoming !== undefined) incoming.parts++;
-    else for (const record of wholeRecords(part, this.pieces)) this.takeEntry(this.context.log, record);
+    for (const record of incoming === undefined ? wholeRecords(part, this.pieces) : []) {
+      if (confidential.withholdsEntry(record.subarray(PAIR_BYTES))) return this.withheld();
+      this.takeEntry(this.context.log, record);
+    }
+    if (incoming !== undefined && confidential.withholdsState(incoming.staged)) return this.withheld();
     if (!last) return this.report(false);
     // An answer without a snapshot may be the refusal to resume one.
     const isRefused = incoming === undefined && this.context.transfers.incoming !== undefined;
@@ -69,6 +80,21 @@ export class CatchUpTarget<S> {
     log.truncate(this.matched);
     for (const entry of this.held.slice(this.matched + 1 - this.heldFrom)) log.append(this.plan.epoch, entry);
     return this.report(true);
+  }
+
+  /** Asks again for what was withheld, if this node may take it by now. */
+  retry(): void {
+    if (!this.isWithheld || this.isAsking || this.context.service.confidential.exposure !== undefined) return;
+    this.isAsking = true;
+    this.fetch();
+  }
+
+  private withheld(): false {
+    this.isWithheld = true;
+    this.isAsking = false;
+    this.pieces.length = 0;
+    this.context.transfers.incoming = undefined;
+    return false;
   }
 
   private incoming(source: number, position: Position): IncomingSnapshot<S> {

@@ -129,6 +129,14 @@ export class Epoch<S> {
     return this.target !== undefined;
   }
 
+  get isWithheld(): boolean {
+    return this.target?.isWithheld === true;
+  }
+
+  retryCatchUp(): void {
+    this.target?.retry();
+  }
+
   /** Whether enough disks work for a commit. A unanimous epoch is replaced by one without the others. */
   get canCommit(): boolean {
     const { start, earlierVoters } = this.plan;
@@ -269,6 +277,7 @@ export class Epoch<S> {
   }
 
   private append(entry: Uint8Array): void {
+    this.context.service.confidential.checkEntry(entry);
     this.lastIndex++;
     if (this.target !== undefined) return this.target.hold(entry);
     const { log } = this.context;

@@ -20,6 +20,7 @@ import type { OwnerId } from '../owner.js';
 import type { SnapshotRecord } from '../snapshot-blocks.js';
 import type { Participant } from '../state-transfer.js';
 import type { LogLimits } from '../storage/durable-log.js';
+import { Confidential } from './confidential.js';
 import { FailedEntries } from './failed-entries.js';
 import { Operations, agreedNodes, type AgreedOperations } from './operations.js';
 import { Replica } from './replica.js';
@@ -53,6 +54,7 @@ export class DurableMode<S> implements ReplicationMode {
   /** Ids of the ordered operations that are not logged. */
   readonly volatile = new Set<number>();
   readonly operations: AgreedOperations;
+  readonly confidential: Confidential<S>;
   hooks: DurableHooks<S> | undefined;
   /** Set by a SessionEngine: the records that are equal on all nodes. That engine also tells its clients itself when it does not serve. */
   sessions: { digestRecords(): Iterable<Uint8Array> } | undefined;
@@ -84,6 +86,7 @@ export class DurableMode<S> implements ReplicationMode {
     const announcer = { announce: engine.announce, rank, isQueued, turns: this.turns };
     this.timekeeper = new Timekeeper(context, announcer, () => this.replica);
     this.expiries = this.timekeeper.expiries;
+    this.confidential = new Confidential(context.exposure, () => engine.state());
     this.replica = new Replica(context, this.service(context, operations), limits);
     const onVolatile: MessageReceiver = (message, sender) => this.onVolatile(bodyOf(message), sender);
     const common = Object.values(Fn).map((fn) => (fn === Fn.OPERATION ? onVolatile : () => undefined));
@@ -237,6 +240,7 @@ export class DurableMode<S> implements ReplicationMode {
       timekeeper,
       operations,
       failures: new FailedEntries(engine.name, quorum),
+      confidential: this.confidential,
       recordsOf: (stage) => engine.snapshot(stage),
       snapshot: (isForDigest) => {
         const stable = isForDigest && this.sessions ? this.sessions.digestRecords() : this.hooks?.stableSnapshot();

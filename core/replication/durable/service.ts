@@ -4,6 +4,7 @@ import type { Timekeeper } from '../deadlines/timekeeper.js';
 import type { ReplyTo } from '../engine-types.js';
 import type { EnginePort } from '../mode.js';
 import type { SnapshotRecord } from '../snapshot-blocks.js';
+import type { Confidential } from './confidential.js';
 import type { FailedEntries } from './failed-entries.js';
 import type { Operations } from './operations.js';
 import type { EntryKind, EpochStart } from './wire.js';
@@ -17,6 +18,7 @@ export interface DurableService<S> extends Pick<
   readonly timekeeper: Timekeeper;
   readonly operations: Operations;
   readonly failures: FailedEntries;
+  readonly confidential: Confidential<S>;
   recordsOf(stage: S): Iterable<SnapshotRecord<S>>;
   /**
    * The records of the state. Unless they are `stable`, the state must not change while they are read.

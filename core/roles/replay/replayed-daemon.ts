@@ -26,6 +26,7 @@ import {
 import { changeAccess } from '../../daemon/parts/access.js';
 import { confdbPart } from '../../daemon/parts/confdb.js';
 import { portsPart } from '../../daemon/parts/machine.js';
+import { replayedKeysKey } from '../../daemon/parts/exposure.js';
 import { maintenancePart } from '../../daemon/parts/maintenance.js';
 import { cfgOf } from '../../daemon/parts/network.js';
 import { Composition } from '../../daemon/parts/part.js';
@@ -90,6 +91,7 @@ export class ReplayedDaemon {
     if (!asksPeers) daemon.bind(peerStatesPart, {});
     if (!hasMaintenance) daemon.bind(maintenancePart, {});
     if (!hasConfdb) daemon.bind(confdbPart, {});
+    daemon.bind(replayedKeysKey, this.keys);
     daemon.bind(recordedVersionKey, this.recording.header.version);
     daemon.bind(actionsPart, {
       actions: {

@@ -14,6 +14,7 @@ import { serviceThreadsPart } from '../../coordination/daemon/threads/part.js';
 import { SERVICE_ENVIRONMENT, type ServiceEnvironment } from '../../coordination/defined/environment.js';
 import { internalCapabilities } from '../../daemon/capabilities/index.js';
 import { nodeOptionsOf, peersOf, ringParametersOf } from '../../daemon/node-options.js';
+import { exposurePart } from '../../daemon/parts/exposure.js';
 import { capabilitiesPart } from '../../daemon/parts/machine.js';
 import { networkPart, peersPart } from '../../daemon/parts/network.js';
 import type { Part, PartDefinition } from '../../daemon/parts/part.js';
@@ -40,8 +41,8 @@ const QUERY_MS = 20;
 /** About the capacity of the virtual transport's queue. */
 const RECEIVE_BUFFER_BYTES = 8 * 1024 * 1024;
 
-/** A replay omits these parts, but they do no I/O of their own. */
-const UNCHANGED: readonly PartDefinition[] = [pluginsPart, reloadPart, nodePart];
+/** A replay omits or replaces these parts, but they do no I/O of their own. */
+const UNCHANGED: readonly PartDefinition[] = [exposurePart, pluginsPart, reloadPart, nodePart];
 
 /** The parts that use the host, with their counterparts on a simulated machine. */
 const REPLACED = new Map<PartDefinition, (daemon: SimDaemon) => Part | Promise<Part>>([

@@ -133,6 +133,8 @@ export interface ComponentConfiguration {
   /** For a proxied component: the CSI that its proxy must hold. */
   readonly proxyWork: string;
   readonly healthChecks: readonly HealthCheckConfiguration[];
+  /** @internal The commands are placeholders for those in the text with this digest. */
+  readonly outlineOf?: string;
 }
 
 /** An OCF agent, an init script or a systemd unit that controls a component. */

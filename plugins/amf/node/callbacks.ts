@@ -1,4 +1,5 @@
 import type { Clock, OwnerId, Timer } from 'chorale/sdk/engine';
+import type { LocalCommands } from '../local-commands.js';
 import type { Callback } from '../messages.proto.js';
 import type { Component } from '../model/entities.js';
 import { proxyOf } from '../model/proxies.js';
@@ -37,6 +38,7 @@ export class Callbacks {
     private readonly late: (invocation: number) => void,
     /** Whether the programs' calls to other services have to wait, so that a late response is not their fault. */
     private readonly areCallsDelayed: () => boolean,
+    private readonly commands: LocalCommands,
   ) {}
 
   /** `hasCommand`: a command is carrying out the component's order. */
@@ -69,7 +71,7 @@ export class Callbacks {
     const [first] = state.calls as [Call];
     const isStart = component.isStartedByWork && first.ha === HaState.ACTIVE && !component.isActive;
     if (isStart && !this.backoff.admits(component, first.id)) return questions;
-    for (const call of state.calls) questions.push(pendingCall(component, call, state.owner));
+    for (const call of state.calls) questions.push(pendingCall(component, call, state.owner, this.commands));
     return questions;
   }
 
@@ -107,18 +109,22 @@ function pendingOrder(component: Component, { id, kind, ...order }: Order, owner
   return { id, owner, accepted, limit, callback: () => ({ kind: what, component: name }) };
 }
 
-function pendingCall(component: Component, call: Call, owner: OwnerId): PendingCallback {
+function pendingCall(component: Component, call: Call, owner: OwnerId, commands: LocalCommands): PendingCallback {
   const { setTimeout, removeTimeout, quiescingTimeout } = component.configuration;
   const accepted = call.accepted !== undefined;
   const limit = accepted ? quiescingTimeout : call.ha === 0 ? removeTimeout : setTimeout;
-  return { id: call.id, owner, accepted, limit, callback: () => workCallback(component, call) };
+  return { id: call.id, owner, accepted, limit, callback: () => workCallback(component, call, commands) };
 }
 
-function workCallback(component: Component, { flags, ha, works, transition, active, rank }: Call): Partial<Callback> {
+function workCallback(
+  component: Component,
+  { flags, ha, works, transition, active, rank }: Call,
+  commands: LocalCommands,
+): Partial<Callback> {
   // TARGET_ALL names no CSI.
   const work = flags === CsiFlags.TARGET_ALL ? '' : works[0]!;
   const csi = component.cluster.works.get(work)?.works.find(({ name }) => name === work);
-  const { attributes = [] } = csi?.configuration ?? {};
+  const attributes = csi === undefined ? [] : commands.attributesOf(component, csi);
   return {
     kind: ha === 0 ? CallbackKind.CSI_REMOVE : CallbackKind.CSI_SET,
     component: component.name,

@@ -1,6 +1,7 @@
 import type { AdvisedTimeouts } from 'chorale/sdk/internal';
 import type { ActionDone, Clock, Timer } from 'chorale/sdk/engine';
 import type { ComponentConfiguration } from '../configuration/types.js';
+import type { LocalCommands } from '../local-commands.js';
 import type { Component } from '../model/entities.js';
 import { HaState } from '../states.js';
 
@@ -89,28 +90,30 @@ export abstract class Resource {
   }
 }
 
-/** `folder` is the directory of the node's configuration. */
-export function definitionOf(component: Component, folder: string): Definition {
-  const { name, unit, configuration, state } = component;
+/** `folder` is the directory of the node's configuration. The node must have the component's commands. */
+export function definitionOf(component: Component, folder: string, commands: LocalCommands): Definition {
+  const { name, unit, state } = component;
+  const configuration = commands.of(component)!;
   const { environment, directory } = configuration;
   return {
     name,
     unit: unit.name,
     configuration,
-    environment: { ...variablesOf(component), ...environment, SA_AMF_COMPONENT_NAME: name },
+    environment: { ...variablesOf(component, commands), ...environment, SA_AMF_COMPONENT_NAME: name },
     directory: directory.startsWith('/') ? directory : `${folder}/${directory}`,
     life: state.life ?? 0,
   };
 }
 
 /** Programs without callbacks get their CSI attributes as environment variables: the first value of each. */
-function variablesOf({ isAware, unit, configuration }: Component): Record<string, string> {
+function variablesOf(component: Component, commands: LocalCommands): Record<string, string> {
+  const { isAware, unit, configuration } = component;
   if (isAware) return {};
   const works = unit.group.instances.flatMap((instance) => {
     const assignment = unit.state.assignments[instance.name];
     const own = instance.works.filter(({ name }) => assignment?.components[name] === configuration.name);
     return assignment?.ha === HaState.ACTIVE ? own : [];
   });
-  const attributes = works.flatMap((work) => work.configuration.attributes);
+  const attributes = works.flatMap((work) => commands.attributesOf(component, work));
   return Object.fromEntries(attributes.map(({ name, values }) => [name, values[0] ?? '']));
 }

@@ -10,6 +10,7 @@ import {
   type Store,
 } from 'chorale/sdk/engine';
 import { outlastsProcesses } from '../configuration/agents.js';
+import type { LocalCommands } from '../local-commands.js';
 import type { Component, Unit } from '../model/entities.js';
 import type { Order } from '../model/records.js';
 import { isSameJson, needsRestart } from '../reconfiguration.js';
@@ -27,6 +28,7 @@ export interface ResourcesDependencies {
   readonly processes: Processes;
   readonly disk: RecordDisk;
   readonly store: Store;
+  readonly commands: LocalCommands;
   /** The directory of the node's configuration. */
   readonly folder: string;
   wasStartedByProxy(component: string): boolean;
@@ -44,7 +46,7 @@ type OrderDone = (ok: boolean, cause: string, advice: AdvisedTimeouts | undefine
 /** A component that may be active here, although the model does not say so. */
 export interface Leftover {
   readonly name: string;
-  /** Undefined: its record is unreadable. */
+  /** Undefined: its record is unreadable, or the node lacks its commands. */
   readonly definition: Definition | undefined;
   readonly failure: string | undefined;
 }
@@ -58,6 +60,8 @@ export class Resources {
   private readonly resources = new Map<string, Resource>();
   /** By SU: the resources that are being drained. The last one stops first. */
   private readonly queues = new Map<string, Resource[]>();
+  /** The components that `suspect` lacks the commands for, and whether the cluster had each running here. */
+  private readonly unprobed = new Map<string, boolean>();
   private whenDrained: (() => void) | undefined;
   private isAbandoned = false;
   private isGraceful = false;
@@ -127,6 +131,7 @@ export class Resources {
       const failure = this.records.errorOf(name);
       if (failure !== undefined) found.push({ name, definition: undefined, failure });
     }
+    for (const name of this.unprobed.keys()) found.push({ name, definition: undefined, failure: undefined });
     return found;
   }
 
@@ -138,10 +143,20 @@ export class Resources {
     const suspects = unknown.filter(
       ({ name, configuration }) => configuration.agent !== undefined || running.has(name),
     );
-    const { folder } = this.dependencies;
-    this.drain(
-      suspects.map((one) => this.add(definitionOf(one, folder), running.has(one.name) ? 'assigned' : 'unprobed')),
-    );
+    const { folder, commands } = this.dependencies;
+    const known = suspects.filter((one) => commands.of(one) !== undefined);
+    for (const one of suspects) if (commands.of(one) === undefined) this.unprobed.set(one.name, running.has(one.name));
+    const evidenceOf = ({ name }: Component): Evidence => (running.has(name) ? 'assigned' : 'unprobed');
+    this.drain(known.map((one) => this.add(definitionOf(one, folder, commands), evidenceOf(one))));
+  }
+
+  /** Repeats `suspect` for those of these components whose commands it lacked, and forgets all others. */
+  suspectAgain(components: readonly Component[]): void {
+    if (this.unprobed.size === 0) return;
+    const waiting = components.filter(({ name }) => this.unprobed.has(name));
+    const assigned = waiting.flatMap(({ name }) => (this.unprobed.get(name) ? name : []));
+    this.unprobed.clear();
+    this.suspect(waiting, assigned);
   }
 
   /** An operator has dealt with these leftovers. From now on only a probe or a process counts against that. */
@@ -158,7 +173,8 @@ export class Resources {
   }
 
   /** Takes over the settings that need no restart. */
-  refresh({ name, configuration }: Component): void {
+  refresh(component: Component): void {
+    const [name, configuration] = [component.name, this.dependencies.commands.of(component)!];
     const resource = this.resources.get(name);
     const before = resource?.definition.configuration ?? configuration;
     if (resource === undefined || before === configuration || needsRestart(before, configuration)) return;
@@ -173,7 +189,8 @@ export class Resources {
   carryOut(component: Component, kind: Order['kind'], report: OrderDone): void {
     const known = this.resources.get(component.name);
     const isRecorded = known?.evidence === 'recorded' && kind !== 'instantiate';
-    const resource = isRecorded ? known : this.add(definitionOf(component, this.dependencies.folder), 'none');
+    const { folder, commands } = this.dependencies;
+    const resource = isRecorded ? known : this.add(definitionOf(component, folder, commands), 'none');
     resource.interrupt();
     const done: ActionDone = (ok, cause = '') => report(ok, cause, resource.advice);
     if (kind === 'instantiate') return this.start(resource, done);

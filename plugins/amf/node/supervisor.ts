@@ -30,6 +30,7 @@ export class Supervisor {
 
   update(component: Component): void {
     if (component.unit.node.state.member !== this.dependencies.nodeId) return;
+    if (this.dependencies.commands.of(component) === undefined) return;
     this.resources.refresh(component);
     this.resources.updateChecks(component);
     const { order, presence, unclean } = component.state;

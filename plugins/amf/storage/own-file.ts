@@ -2,6 +2,7 @@ import { UpgradedFile, type Spelling } from 'chorale/sdk/internal';
 import { directiveWord, type Files, type PluginContext } from 'chorale/sdk/engine';
 import { readInitial } from '../configuration/initial.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
+import { publicDigestOf } from '../configuration/outline.js';
 import { isPlain, parsed } from '../configuration/sections.js';
 import { digestOf, formatOf, withoutOtherSections } from '../configuration/text.js';
 import type { ConfigurationText } from '../messages.proto.js';
@@ -9,6 +10,8 @@ import { configVersionOf, nodelistOf } from '../nodelist.js';
 
 export interface OwnText extends ConfigurationText {
   readonly digest: string;
+  /** Takes the place of `digest` on a ring without a key. */
+  readonly publicDigest: string;
 }
 
 interface Dependencies {
@@ -71,6 +74,13 @@ export class OwnFile {
     this.check(found);
   }
 
+  /** Adopts the file if an operator has copied the one with this digest to the node meanwhile. */
+  adopt(digest: string): void {
+    const found = this.current;
+    if (found?.digest !== this.latest?.digest && [found?.digest, found?.publicDigest].includes(digest))
+      this.check(found);
+  }
+
   private check(found: OwnText | undefined): void {
     this.latest = found;
     this.valid = undefined;
@@ -96,7 +106,7 @@ export class OwnFile {
     if (found === undefined) return undefined;
     const own = withoutOtherSections(found.text);
     const text = found.file === this.files.configuration ? own : found.text;
-    return { file: found.file, text, digest: digestOf(own) };
+    return { file: found.file, text, digest: digestOf(own), publicDigest: publicDigestOf(own) };
   }
 }
 

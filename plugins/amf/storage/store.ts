@@ -1,7 +1,8 @@
+import { DURABLE } from 'chorale/sdk/internal';
 import { DurableEngine, definePlugin, type Availability, type PluginContext } from 'chorale/sdk/engine';
 import { Nothing, SERVICE_IDS, SaError, jsonCodec, ordered } from 'chorale/sdk/library';
 import { StoredText } from '../messages.proto.js';
-import { isSameStamp, type DefinitionRecord, type Stamp } from './definition.js';
+import { hasQuotes, isSameStamp, type DefinitionRecord, type Stamp } from './definition.js';
 
 export const STORE = { id: SERVICE_IDS.amf_store, name: 'amf_store' } as const;
 
@@ -13,7 +14,7 @@ interface Save {
 
 interface State {
   record?: DefinitionRecord;
-  /** The text of `record`, then the last one that was offered. */
+  /** The text of `record`, then the last one that was offered. One that a ring without a key has stored is empty. */
   texts: StoredText[];
 }
 
@@ -33,6 +34,14 @@ export class AmfStore extends DurableEngine<State> {
 
   constructor(context: PluginContext) {
     super(context, STORE, { texts: [] });
+    this[DURABLE]!.confidential.contents = {
+      isEntry: (operation, body) =>
+        operation === Operations.offer.id
+          ? StoredText.decode(body).text !== ''
+          : operation === Operations.save.id && hasQuotes(Operations.save.request.decode(body).record),
+      isState: ({ record, texts }) =>
+        texts.some(({ text }) => text !== '') || (record !== undefined && hasQuotes(record)),
+    };
     this.serve(Operations.offer, (offered) => {
       this.state.texts = [...this.textsOf(this.record), offered];
       return {};

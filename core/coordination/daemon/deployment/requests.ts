@@ -5,7 +5,6 @@ import { messageOf } from '../../../base/errors.js';
 import { printable } from '../../../base/printable.js';
 import { SERVICE_IDS } from '../../../base/service-table.js';
 import type { ControlCaller } from '../../../daemon/control-service.js';
-import { exposurePart } from '../../../daemon/parts/exposure.js';
 import { CONTROL_SERVICE, RINGS_SERVICE } from '../../../protocol/control.js';
 import {
   CHUNK_BYTES,
@@ -58,8 +57,6 @@ export class Requests {
           'of every ring node and restart them, or load the service from a file',
       );
     }
-    const exposure = daemon.find(exposurePart)?.reason();
-    if (exposure !== undefined) throw new Error(`nothing was changed: ${exposure}. Then run "chorale reload"`);
     const connection = this.connections.get(caller.closed) ?? {
       chunks: [],
       progress: { waiting: '', end: () => undefined },

@@ -127,6 +127,7 @@ export class EntryCopies<S> implements CopySource {
     if (entry === undefined) return;
     const logs = decodePositions(message.subarray(Field.POSITIONS, end));
     this.causal.follow(index, { frame: u32At(message, Field.FRAME), logs }, this.ring);
+    this.context.service.confidential.checkEntry(entry);
     this.context.log.append(this.epoch.plan.epoch, entry);
   }
 }

@@ -1,0 +1,56 @@
+import { resourceKeyOf } from './agents.js';
+import { digestOf } from './text.js';
+import type { ClusterConfiguration, ComponentConfiguration, GroupConfiguration } from './types.js';
+
+/** A word that introduces a credential, and its value. It matches too much rather than too little, in all three formats. */
+const CREDENTIAL = /(?:pass|pwd|secret|token|key|community|credential)\w*["\s,:={]+[^"\n]*|:\/\/[^\s"]*@/gi;
+
+/** Identifies a text on a ring that anyone can read. It ignores passwords, because a digest would confirm a guess of one. */
+export function publicDigestOf(text: string): string {
+  return `p${digestOf(text.replace(CREDENTIAL, ''))}`;
+}
+
+export function isPublicDigest(digest: string | undefined): boolean {
+  return digest?.startsWith('p') === true;
+}
+
+/**
+ * A configuration without its commands, environments, agents' parameters and CSI attributes. The model needs to know only which of
+ * them exist, and which agents get the same input.
+ *
+ * @param digest identifies the text, from which each node takes the rest
+ */
+export function outlineOf(configuration: ClusterConfiguration, digest: string): ClusterConfiguration {
+  const applications = configuration.applications.map((application) => ({
+    ...application,
+    groups: application.groups.map((group) => groupOutline(group, digest)),
+    instances: application.instances.map((instance) => ({
+      ...instance,
+      work: instance.work.map((work) => ({ ...work, attributes: [] })),
+    })),
+  }));
+  return { ...configuration, applications };
+}
+
+function groupOutline(group: GroupConfiguration, digest: string): GroupConfiguration {
+  const resources = new Map<string, number>();
+  const outline = (component: ComponentConfiguration): ComponentConfiguration => {
+    const key = resourceKeyOf(component);
+    if (!resources.has(key)) resources.set(key, resources.size);
+    const placeholder = (words: readonly string[]) => (words.length > 0 ? ['false', `${resources.get(key)}`] : []);
+    const { command, instantiate, terminate, cleanup, agent } = component;
+    return {
+      ...component,
+      command: placeholder(command),
+      instantiate: placeholder(instantiate),
+      terminate: placeholder(terminate),
+      cleanup: placeholder(cleanup),
+      environment: {},
+      directory: '',
+      user: '',
+      ...(agent && { agent: { ...agent, name: 'lsb:false', parameters: {} } }),
+      outlineOf: digest,
+    };
+  };
+  return { ...group, units: group.units.map((unit) => ({ ...unit, components: unit.components.map(outline) })) };
+}
