@@ -91,9 +91,9 @@ function hasWitnesses(hellos: Hellos, members: readonly number[], votes: Readonl
   for (const [node, { history }] of hellos) {
     const { hasUnloaded = false, isIncomplete = false } = history?.witnessed ?? {};
     if (!hasUnloaded && !isIncomplete) witnesses.add(node);
-    // Release 0.7.0 names no companions, and serves without this proof.
+    // Release 0.7.0 names no survivors, and serves without this proof.
     const isOld = history?.served !== undefined && history.isDispensable === undefined;
-    for (const companion of isOld ? members : (history?.companions ?? [])) witnesses.add(companion);
+    for (const survivor of isOld ? members : (history?.survivors ?? [])) witnesses.add(survivor);
   }
   const balance = [...votes].reduce((sum, [node, count]) => sum + (witnesses.has(node) ? count : -count), 0);
   return balance > 0 || members.every((node) => witnesses.has(node));

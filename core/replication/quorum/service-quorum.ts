@@ -69,9 +69,9 @@ export class ServiceQuorum {
   private activatedSeq = 0;
   /** See `History.acceptedSeq`. */
   private acceptedSeq: number | undefined;
-  /** See `History.companions`. */
-  private companions: readonly number[] = [];
-  private inheritedCompanions: readonly number[] | undefined;
+  /** See `History.survivors`. */
+  private survivors: readonly number[] = [];
+  private inheritedSurvivors: readonly number[] | undefined;
   private pollMs = POLL_MS.first;
   private lastConfirmation = 0;
   private confirmation: 'none' | 'sent' | 'delivered' = 'none';
@@ -105,7 +105,7 @@ export class ServiceQuorum {
       hasOwners: engine.clients.known.size > 0,
       requiresQuorum: this.isRequired,
       isDispensable: !this.hasStateToKeep,
-      companions: [...this.companions],
+      survivors: [...this.survivors],
       ...(served && { served }),
       ...(acceptedSeq !== undefined && { acceptedSeq }),
       ...(this.isRequired && { witnessed: this.witnessed.value }),
@@ -145,13 +145,13 @@ export class ServiceQuorum {
     this.versions.replace(versions, new Map(), ringSeq);
     this.activatedSeq = ringSeq;
     this.served = served && { ...served, left: (served as Partial<ServedRing>).left ?? [] };
-    if (isFromMemory) this.inheritedCompanions = (history as Partial<History>).companions ?? history.participants;
+    if (isFromMemory) this.inheritedSurvivors = (history as Partial<History>).survivors ?? history.participants;
   }
 
   /** Precedes the hello. @param transitional the members that come from the same ring as this engine */
   ringBegins(transitional: readonly number[]): void {
-    this.companions = this.inheritedCompanions ?? this.companions.filter((node) => transitional.includes(node));
-    this.inheritedCompanions = undefined;
+    this.survivors = this.inheritedSurvivors ?? this.survivors.filter((node) => transitional.includes(node));
+    this.inheritedSurvivors = undefined;
   }
 
   /** That engine has missed the changes from here on, so its node cannot go on without this one. */
@@ -377,7 +377,7 @@ export class ServiceQuorum {
 
   private serves(ring: CurrentRing): void {
     ring.hasServed = true;
-    this.companions = ring.nodes;
+    this.survivors = ring.nodes;
     if (ring.hasState) this.served = ring.record;
   }
 

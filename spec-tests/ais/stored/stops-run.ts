@@ -67,11 +67,22 @@ class StopsRun {
     await cluster.on(hosts[0]!, (programs) => programs.write('C', `<${(this.acknowledged = ++this.written)}>`));
     if (random.chance(0.15)) await cluster.on(hosts[0]!, (programs) => programs.writeLarge('L'));
     if (this.faults.includes('power') && random.chance(0.6)) await this.restartWithCrashes();
-    const usual = ['stop', 'stop', 'stopInTurn', 'start', 'start', 'start', 'start', 'unload', 'load', 'load'] as const;
+    const planned = [
+      'stop',
+      'stop',
+      'stopInTurn',
+      'start',
+      'start',
+      'start',
+      'start',
+      'unload',
+      'load',
+      'load',
+    ] as const;
     for (let step = 0; step < STEPS; step++) {
       for (const node of this.some('up')) if (this.loaded.has(node)) this.work(node).catch(() => undefined);
       await simulated.run(random.pick([0, 2, 20]));
-      await this[random.pick([...usual, ...this.faults])]();
+      await this[random.pick([...planned, ...this.faults])]();
       if (this.faults.includes('power') && random.chance(0.15)) await this.crashAtMoment();
       await simulated.run(random.pick([1, 10, 100, 1000, 5000]));
     }
