@@ -25,7 +25,9 @@ describe('a pair with a full disk', () => {
 
   async function expectWorkOn(node: number): Promise<void> {
     const lock = cluster.lock(node);
-    await cluster.run(FAILOVER_MS);
+    const hasWork = (): boolean =>
+      lock.isHeld && [cluster.deciding, cluster.copies].every((one) => `${one}` === `${node}`);
+    for (let waitedMs = 0; waitedMs < FAILOVER_MS && !hasWork(); waitedMs += 500) await cluster.run(500);
     expect([cluster.deciding, cluster.copies, lock.isHeld]).to.deep.equal([[node], [node], true]);
   }
 

@@ -30,7 +30,7 @@ export const resizeMutations: readonly Mutation[] = [
     'forgets-unlisted-voters',
     'a node with an unused log waits for voters that are no longer listed',
     'replication/durable/reused-hosts.ts',
-    '[configured, ...voters]',
+    '[configured, ...voters.map(withWitness)]',
     '[configured]',
   ),
 ];
