@@ -120,7 +120,10 @@ export function hasPasswords(text: string): boolean {
 
 /** The sections with the parameters of handlers, fence agents and components. A secret there can have any name. */
 export const PRIVATE_SECTIONS: readonly string[] = [SERVICE_SETTINGS, 'fencing', ...PARAMETER_SECTIONS];
-const PRIVATE_SECTION = new RegExp(String.raw`^[ \t#]*(?:${PRIVATE_SECTIONS.join('|')})[ \t:]*(?:\{|\r?$)`, 'm');
+const PRIVATE_SECTION = new RegExp(
+  String.raw`^[ \t#]*(?:${PRIVATE_SECTIONS.join('|')})(?:\.[\w.-]+[ \t]*:|[ \t:]*(?:\{|\r?$))`,
+  'm',
+);
 
 /** Whether the text of a configuration file is to be kept from other users and from the network. */
 export function mayHaveSecrets(text: string): boolean {

@@ -17,7 +17,13 @@ describe('a pushed file on a ring without encryption', () => {
   });
 
   it('has no secrets, whatever their names', () => {
-    for (const more of ['service_settings {\na {\npin: 1\n}\n}', 'fencing {\n}', 'amf {\n}', '# password: tulip'])
+    for (const more of [
+      'service_settings {\na {\npin: 1\n}\n}',
+      'fencing {\n}',
+      'amf {\n}',
+      'service_settings.a.pin: 1',
+      '# password: tulip',
+    ])
       expect(objection(`${OWN}${more}\n`), more).to.include('has a password');
   });
 
