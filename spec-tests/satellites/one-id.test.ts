@@ -68,6 +68,15 @@ describe('two machines with the id of one satellite', () => {
     expect((await watch(TIMES.goneMs + 3000, ...machines)).filter(Boolean)).to.have.length(1);
   });
 
+  for (const lost of [1, 2]) {
+    it(`are not quorate together if they start at once, and node ${lost} fails later`, async () => {
+      const machines = [machine(ID, 10, [1]), machine(2001, 10, [2])];
+      await watch(TIMES.goneMs, ...machines);
+      satellites.cluster.crash(lost);
+      expect((await watch(2 * TIMES.goneMs, ...machines)).filter(Boolean)).to.have.length(1);
+    });
+  }
+
   it('are not a daemon that is killed and restarts, which has quorum at once and raises no warning', async () => {
     await watch(2000, machine(ID, 10));
     expect(await watch(TIMES.leaseMs / 2, machine(ID, 11))).to.deep.equal([true]);

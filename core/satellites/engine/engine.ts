@@ -137,8 +137,9 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       const sinceMs = Number(time / NS_IN_MS);
       const before = this.state.satellites.get(nodeId);
       if (this.state.attach({ ...link, name, address, parent: node, sinceMs })) {
-        // Two parents can each admit a machine before they hear of the other.
-        const isOther = before !== undefined && before.run !== run && before.address !== address;
+        // Two parents can each admit a machine before they hear of the other, and both may have started in the same second.
+        const isRecent = before?.attached === true && sinceMs - before.sinceMs < this.options.times().leaseMs;
+        const isOther = before !== undefined && before.address !== address && (before.run !== run || isRecent);
         if (isOther && node === this.nodeId) this.order({ kind: 'displaced', link });
         this.expiries.stop(`${nodeId}`);
         this.handover.attached(link, node);

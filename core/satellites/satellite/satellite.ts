@@ -104,6 +104,7 @@ export class Satellite implements LinkOwner {
   private link: ParentLink | undefined;
   private search: Search | undefined;
   private run = 0;
+  private hasHadLease = false;
   private links = 0;
   private rounds = 0;
   /** Consecutive rounds in which no parent could resume from the satellite's position. */
@@ -207,7 +208,9 @@ export class Satellite implements LinkOwner {
   }
 
   answered(link: ParentLink, sentAt: number, renewed: boolean): void {
-    if (link === this.link && renewed) this.lease.renew(sentAt);
+    if (link !== this.link || !renewed) return;
+    this.hasHadLease = true;
+    this.lease.renew(sentAt);
   }
 
   ended(link: ParentLink, why: string): void {
@@ -315,7 +318,8 @@ export class Satellite implements LinkOwner {
   private begin(failed: (refusals: readonly Refusal[]) => void): void {
     const { clock, name } = this.options;
     const { run, wish, resumes } = this;
-    const place = resumes ? this.orderedTo : this.place;
+    // With a position, the parents take this daemon for the holder of its id, which another may be that began in the same second.
+    const place = resumes ? this.orderedTo : this.hasHadLease ? this.place : NOWHERE;
     this.search?.stop();
     this.search = new Search({
       clock,
