@@ -89,7 +89,8 @@ export class CatchUpTarget<S> {
     this.fetch();
   }
 
-  private withheld(): false {
+  /** Ends the catch-up until `retry`. */
+  withheld(): false {
     this.isWithheld = true;
     this.isAsking = false;
     this.pieces.length = 0;

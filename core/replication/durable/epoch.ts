@@ -277,7 +277,9 @@ export class Epoch<S> {
   }
 
   private append(entry: Uint8Array): void {
-    this.context.service.confidential.checkEntry(entry);
+    const { confidential } = this.context.service;
+    if (this.target === undefined) confidential.checkEntry(entry);
+    else if (confidential.withholdsEntry(entry)) this.target.withheld();
     this.lastIndex++;
     if (this.target !== undefined) return this.target.hold(entry);
     const { log } = this.context;
