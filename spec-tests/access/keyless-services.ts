@@ -221,6 +221,20 @@ export function keylessServices(this: Mocha.Suite, part: 'quick' | 'long'): void
     expect([await count(3), engineOf(3).missingText, starts]).to.deep.equal([2, undefined, 0]);
   });
 
+  long('brings a new disk up to date if only earlier entries have commands', async () => {
+    await start(TRUST, () => definitionOf());
+    for (const id of NODES) cluster.machine(id).writeFile('amf.json', definitionOf({ port: 81 }));
+    await restart(NODES);
+    frames = [];
+    await cluster.settled(cluster.daemon(3).stop());
+    cluster.disk(3).clear();
+    cluster.machine(3).writeFile('amf.json', definitionOf({ port: 81 }));
+    await cluster.start(3);
+    await cluster.run(5000);
+    const { status } = cluster.node(3).host.service('amf_store')!.durability!;
+    expect([status.text, carried()]).to.deep.equal(['', []]);
+  });
+
   long('takes nothing from members that trust the network', async () => {
     await store(3);
     cluster.machine(3).configuration = fileOf('');

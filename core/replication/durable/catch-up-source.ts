@@ -55,9 +55,11 @@ export class CatchUpSource<S> {
     const reorders = this.plan.start.members.some((one) => one.node === node && one.code?.keepsOrder === true);
     const firstUsable = needsSnapshot ? machine.applied : reorders ? 0 : machine.reorderedAt;
     const from = shared !== undefined && shared.index >= firstUsable ? shared.index + 1 : undefined;
-    if (this.withholds(from, through))
+    if (from !== undefined && !this.withholds(from, through))
+      return this.begin(node, new PartStream(chunksOf(this.entries(from, through), [])));
+    // The state may no longer have the code or commands of earlier entries.
+    if (this.withholds(undefined, through))
       return this.context.outbox.send(Fn.PART, pair(this.plan.epoch, node, Part.encode(WITHHELD)));
-    if (from !== undefined) return this.begin(node, new PartStream(chunksOf(this.entries(from, through), [])));
     machine.capture(({ position, records }) => this.begin(node, new PartStream(chunksOf(records, []), position)));
   }
 
