@@ -114,6 +114,7 @@ describe('a cluster in use, from the Debian package of the previous release, by 
       await install(host, '/mnt');
       await hosts.follow(host, restart!);
       await workloads.verify(HOSTS);
+      expect(await hosts.exec(host, 'ls /var/lib/corosync'), 'the old directory').to.equal(`lock\nringid_${host}\n`);
       const { nodes } = JSON.parse(await hosts.exec(1, 'chorale status --json')) as { nodes: { version: string }[] };
       const expected = HOSTS.map((id) => (id <= host ? VERSION : PREVIOUS_RELEASE.version));
       expect(nodes.map(({ version }) => version)).to.deep.equal(expected);
@@ -156,6 +157,10 @@ describe('a cluster in use, from the Debian package of the previous release, by 
     const dead = HOSTS.find((host) => netlab('exec', host, 'ip', 'address').includes(ADDRESS))!;
     const survivors = HOSTS.filter((host) => host !== dead);
     await powerOff(dead);
+    // Nothing fences here, so only the operator can say that the address is free.
+    await hosts.untilShown(survivors[0]!, 'chorale status', `shop may still run on n${dead}`);
+    for (const host of survivors) expect(netlab('exec', host, 'ip', 'address')).not.to.include(ADDRESS);
+    await hosts.exec(survivors[0]!, `chorale fence ack --yes n${dead}`);
     await workloads.verify(survivors);
     await hosts.exec(survivors[0]!, `chorale node remove n${dead}`);
     netlab('unblock', dead);
