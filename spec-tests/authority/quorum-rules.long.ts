@@ -11,9 +11,7 @@ import { now } from '../faults/writing.js';
 
 const ARBITER = 3;
 const LEASES = ['host_timeout: 2000'];
-/** Token timeout + consensus + 0.1 s for two nodes, as the manual advises without leases. */
-const TAKEOVER_DELAY_MS = 6700;
-/** The time that a side gets to do what it must not: longer than a lease and a takeover delay. */
+/** The time that a side gets to do what it must not: longer than a failover under the holder lease. */
 const OBSERVE_MS = 15_000;
 /** votequorum counts the last vote of a device for up to 30 s. */
 const STALE_VOTE_MS = 35_000;
@@ -36,9 +34,8 @@ describe('one lock holder, one active AMF unit and no lost write, where quorums 
 
   /** Node `active` is the application's first choice, and holds the lock. The programs of all others wait for that lock. */
   async function begin(settings: LoadedSettings, active = 1): Promise<void> {
-    const takeoverDelay = settings.totem === LEASES ? 1000 : TAKEOVER_DELAY_MS;
     cluster = new LoadedCluster({ ...settings, services: ['chorale/amf'] });
-    application = new Application(cluster.lab, { takeoverDelay, preferred: active });
+    application = new Application(cluster.lab, active);
     await cluster.start(...cluster.nodes);
     await activeNode();
     cluster.startProgram(active, { keepsLock: true });

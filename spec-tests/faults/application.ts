@@ -12,7 +12,7 @@ export class Application {
   /** Of the file, whole lines only. */
   private bytesRead = 0;
 
-  constructor(lab: Lab, { preferred = 1, ...settings }: { preferred?: number; takeoverDelay?: number } = {}) {
+  constructor(lab: Lab, preferred = 1) {
     this.file = lab.file('heartbeats');
     writeFileSync(this.file, '');
     const nodes = Array.from(
@@ -20,10 +20,7 @@ export class Application {
       (_, i) => `n${((i + preferred - 1) % lab.settings.nodes) + 1}`,
     );
     const components = { worker: { command: [process.execPath, COMPONENT, this.file] } };
-    writeFileSync(
-      lab.file('amf.json'),
-      JSON.stringify({ ...settings, applications: { single: { nodes, components } } }),
-    );
+    writeFileSync(lab.file('amf.json'), JSON.stringify({ applications: { single: { nodes, components } } }));
   }
 
   /** Every process that has run, in the order of their last heartbeats. */
