@@ -26,6 +26,8 @@ import { overviewOf } from './inspect.js';
 import { now } from './writing.js';
 
 const SETTINGS = { nodes: 3, transport: 'udpu', clientsOutside: true } as const;
+/** Only then do both sides of a partition make changes that a merge has to reconcile. */
+const EVERY_SIDE_SERVES = { ...SETTINGS, sections: ['ais {\n  require_quorum: no\n}'] };
 const text = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
 const bindingsOf = ({ socket }: Daemon): LibraryBindings => daemonBindings({ path: socket });
 
@@ -99,7 +101,7 @@ describe('a cluster under fixed schedules of faults', function () {
   });
 
   it('keeps what the last quorate side did, when its last member meets a stale node', async () => {
-    lab = new Lab({ ...SETTINGS, services: ['chorale/ckpt', 'chorale/amf'] });
+    lab = new Lab({ ...EVERY_SIDE_SERVES, services: ['chorale/ckpt', 'chorale/amf'] });
     const application = new Application(lab);
     const [one, two, three] = await startRing();
     const open = async (daemon: Daemon): Promise<CkptCheckpoint> => {
@@ -135,7 +137,7 @@ describe('a cluster under fixed schedules of faults', function () {
   });
 
   it('marks a message as redelivered that a reader got before it lost its queue in a merge', async () => {
-    lab = new Lab({ ...SETTINGS, services: ['chorale/msg'] });
+    lab = new Lab({ ...EVERY_SIDE_SERVES, services: ['chorale/msg'] });
     const [one, two] = await startRing();
     const handles = [one, two].map((daemon) => new msg.MsgLibrary(bindingsOf(daemon)).initialize({}, B_01_01));
     const [cutOff, majority] = (await Promise.all(handles)) as [msg.Msg, msg.Msg];

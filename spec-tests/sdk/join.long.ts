@@ -55,13 +55,14 @@ describe('a join with 100 MB over 100 Mbit/s', function () {
   for (const { sections, nodes, transport, killsDonor } of CASES) {
     const title = `${sections} sections on ${nodes} nodes with ${transport}${killsDonor ? ', and kill -9 of the donor' : ''}`;
     it(`delays no call on another node: ${title} @alone`, async () => {
-      lab = new Lab({ nodes, transport, token: 'default', services: ['chorale/ckpt'], clientsOutside: true });
+      const quorum = nodes === 2 ? ['two_node: 1'] : [];
+      lab = new Lab({ nodes, transport, quorum, token: 'default', services: ['chorale/ckpt'], clientsOutside: true });
       const holders = lab.start(...Array.from({ length: nodes }, () => 'chorale' as const));
       await lab.oneRing();
       const bytes = STATE_BYTES / sections;
       const openLarge = (daemon: Daemon) => open(daemon, 'large', sections, bytes);
       const filler = await openLarge(holders[0]!);
-      // One of two nodes serves only if it has had quorum, so the joiner takes part until the checkpoint is open.
+      // One of two nodes serves alone only after the other has handed over, so the joiner takes part at first.
       const joiner = holders.pop()!;
       await joiner.stop();
       const create = (id: number) => filler.checkpoint.sectionCreate({ sectionId: `${id}` }, Buffer.alloc(bytes, id));

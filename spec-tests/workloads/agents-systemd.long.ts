@@ -26,6 +26,8 @@ const CLUSTER_CONF = readFileSync(new URL('../../examples/floating-address/clust
   .replace('nginx.service', 'web.service')
   .replace('fence_apc_snmp', '/usr/local/bin/fence_test')
   .replace('<cman ', '<system sched_rr="no"/><fence_daemon clean_start="1"/><cman ');
+/** The example has no key, and its transport has no encryption. */
+const TRUSTED_CONF = CLUSTER_CONF.replace('<cman ', '<totem secauth="off"/><cman ');
 const COMPONENTS = {
   address: { agent: 'ocf:heartbeat:IPaddr2', parameters: { ip: ADDRESS, cidr_netmask: 24 } },
   web: { agent: 'systemd:web', level: 1, monitorInterval: 3_600_000 },
@@ -85,7 +87,7 @@ describe("Debian's resource agents under the shipped systemd unit", function () 
   describe('with AMF, and without fencing', () => {
     before(async () => {
       await startWith(
-        CLUSTER_CONF.replace(/<service name="chorale\/fence"\/>[^]*?manager"\/>/, '<service name="chorale/amf"/>'),
+        TRUSTED_CONF.replace(/<service name="chorale\/fence"\/>[^]*?manager"\/>/, '<service name="chorale/amf"/>'),
       );
       await runsWeb(1);
     });
@@ -107,7 +109,7 @@ describe("Debian's resource agents under the shipped systemd unit", function () 
 
   describe('with AMF and fencing', () => {
     before(async () => {
-      await startWith(CLUSTER_CONF.replace('chorale/rgmanager', 'chorale/amf'));
+      await startWith(TRUSTED_CONF.replace('chorale/rgmanager', 'chorale/amf'));
       await runsWeb(1);
     });
 

@@ -70,7 +70,8 @@ describe("amf add with Debian's agents and programs", function () {
     expect(await refusal('move two n1')).to.include('kept apart');
     expect(await amf('move one n2')).to.include('one runs on n2.');
     await eventually('the exchange', () => succeeds(1, 'ls /run/resource-agents/Dummy-two-Dummy.state'));
-    for (const name of ['one', 'two', 'all']) await amf(`remove ${name}`);
+    expect(await refusal('remove one')).to.include('--force');
+    for (const name of ['one', 'two', 'all']) await amf(`remove ${name} --force`);
   });
 
   for (const { name, prepareOnce = '', prepare = '', line, write = '', client, present, fault } of STACKS) {
@@ -95,7 +96,7 @@ describe("amf add with Debian's agents and programs", function () {
           90_000,
         );
       } finally {
-        await amf(`remove ${name}`);
+        await amf(`remove ${name} --force`);
       }
       expect([await nodesWith(present), await nodesWith(`ip address | grep ${VIP}`)]).to.deep.equal([[], []]);
     });
