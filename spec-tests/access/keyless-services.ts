@@ -1,10 +1,12 @@
-import { rejects } from 'node:assert/strict';
+import { deepStrictEqual, rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import { connect } from 'chorale';
 import { B_01_01, defineService } from 'chorale/sdk';
 import { SimulatedCluster, type ConfiguredCluster } from 'chorale/testing';
 import { VirtualNetwork } from '../../core/sim/network.js';
-import { publicDigestOf } from '../../plugins/amf/configuration/outline.js';
+import { readForNodes } from '../../plugins/amf/configuration/index.js';
+import { MAX_COMPONENTS, MAX_FILE_BYTES } from '../../plugins/amf/configuration/limits.js';
+import { decodeOutline, encodeOutline, outlineOf, publicDigestOf } from '../../plugins/amf/configuration/outline.js';
 import type { AmfEngine } from '../../plugins/amf/engine.js';
 import { AdminOperation, AmfLibrary } from '../../plugins/amf/index.js';
 import { AmfOperator, PROGRAM, SECOND } from '../whole/amf-operator.js';
@@ -248,6 +250,17 @@ export function keylessServices(this: Mocha.Suite, part: 'quick' | 'long'): void
     for (const id of [1, 2]) await lock(id, SECOND);
     await cluster.run(3000);
     expect(copies()).to.deep.equal([]);
+  });
+
+  quick('fits the outline of the largest number of components into one message', () => {
+    const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];
+    const { shop } = (JSON.parse(definitionOf({ hasAgent: true })) as { applications: { shop: object } }).applications;
+    const all = Array.from({ length: MAX_COMPONENTS / nodes.length / 2 }, (_, at) => [`shop${at}`, shop] as const);
+    const text = JSON.stringify({ applications: Object.fromEntries(all) });
+    const outline = outlineOf(readForNodes(text, 'amf.json', nodes), publicDigestOf(text));
+    const encoded = encodeOutline(outline);
+    expect(encoded.length).to.be.below(MAX_FILE_BYTES);
+    deepStrictEqual(decodeOutline(encoded), JSON.parse(JSON.stringify(outline)));
   });
 
   quick('identifies a file by a digest that confirms no guess of a password', () => {

@@ -32,6 +32,32 @@ export function outlineOf(configuration: ClusterConfiguration, digest: string): 
   return { ...configuration, applications };
 }
 
+/** A component as its name and the index of its other settings. */
+type PackedComponent = readonly [name: string, settings: number];
+
+/** An outline must fit one message. Most components have the same settings, so the text has each set of them once. */
+export function encodeOutline(outline: ClusterConfiguration): string {
+  const indexes = new Map<string, number>();
+  const pack = ({ name, ...settings }: ComponentConfiguration): PackedComponent => {
+    const key = JSON.stringify(settings);
+    if (!indexes.has(key)) indexes.set(key, indexes.size);
+    return [name, indexes.get(key)!];
+  };
+  const packed = JSON.stringify(outline, (key, value: unknown) =>
+    key === 'components' ? (value as ComponentConfiguration[]).map(pack) : value,
+  );
+  return `[${[...indexes.keys()].join()}]\n${packed}`;
+}
+
+export function decodeOutline(text: string): ClusterConfiguration {
+  const [table, packed] = text.split('\n') as [string, string];
+  const settings = JSON.parse(table) as Omit<ComponentConfiguration, 'name'>[];
+  const unpack = ([name, index]: PackedComponent): ComponentConfiguration => ({ name, ...settings[index]! });
+  return JSON.parse(packed, (key, value: unknown) =>
+    key === 'components' ? (value as PackedComponent[]).map(unpack) : value,
+  ) as ClusterConfiguration;
+}
+
 function groupOutline(group: GroupConfiguration, digest: string): GroupConfiguration {
   const resources = new Map<string, number>();
   const outline = (component: ComponentConfiguration): ComponentConfiguration => {
