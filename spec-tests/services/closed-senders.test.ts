@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { openCpg } from '../../core/client/cpg/index.js';
+import { VirtualTransport } from '../../core/sim/virtual-transport.js';
 import { scenario } from '../coordination/scenario.js';
 import { operatedCluster } from '../management/operated-cluster.js';
 import { initFile } from '../whole/files.js';
@@ -17,6 +18,25 @@ describe('a CPG client that closes right after its multicasts', () => {
     await (await openCpg(program)).join('orders');
     await sleep(100);
     expect(seen).to.deep.equal([...Array<string>(200).fill('message'), 'membership', 'membership']);
+  });
+
+  it('does not keep an embedded node that can form no ring', async () => {
+    const { cluster } = await operatedCluster(initFile(1));
+    const { checkInterface } = VirtualTransport.prototype;
+    try {
+      cluster.powerOff(1);
+      // A node whose interface is down at its start does not even form a ring of itself.
+      VirtualTransport.prototype.checkInterface = () => undefined;
+      await cluster.start(1);
+      await cluster.run(5000);
+      const node = cluster.node(1);
+      expect(node.members).to.deep.equal([]);
+      await cluster.settled(node.sendLastMulticasts(Promise.resolve()));
+      await cluster.settled(cluster.daemon(1).stop());
+    } finally {
+      VirtualTransport.prototype.checkInterface = checkInterface;
+      cluster.close();
+    }
   });
 
   for (const count of [1, 50]) {
