@@ -103,10 +103,15 @@ export type HostCheck = (configuration: Pick<ConfigurationView, 'get' | 'keys'>)
 }>;
 
 /** The check of a bundled plugin. */
-export type BundledHostCheck = (...parameters: Parameters<HostCheck>) => Promise<
+export type BundledHostCheck = (
+  configuration: Parameters<HostCheck>[0],
+  about?: CheckedPlugin,
+) => Promise<
   Awaited<ReturnType<HostCheck>> & {
     /** A finding says that both sides of a partition can be quorate, and so replaces the general warning of that. */
     readonly reportsOverlap?: boolean;
+    /** Warnings of parameters that an agent does not declare. A push that adds one needs `--force`. */
+    readonly unknownParameters?: readonly string[];
   }
 >;
 

@@ -109,20 +109,21 @@ async function checkPlugins(
   for (const { request } of imported) {
     const { plugin, settings = {} } = request;
     const source = `service ${plugin.service.name}`;
-    const report = (severity: Fault['severity'], lines: readonly string[] = []): void => {
+    const report = (severity: Fault['severity'], lines: readonly string[] = [], code?: Fault['code']): void => {
       for (const text of lines.map((line) => `${source}: ${printable(line)}`)) {
         const error = severity === 'error' && { text: `${config.file}: ${text}`, exitCode: DaemonExit.CONFIGURATION };
-        faults.push({ severity, source, text, ...error });
+        faults.push({ severity, source, text, ...(code && { code }), ...error });
       }
     };
     try {
       report('hazard', plugin.check?.({ files, settings }));
       if (plugin.hostCheck === undefined) continue;
       const { default: check } = (await import(plugin.hostCheck.href)) as { default: BundledHostCheck };
-      const found = await check({ get: (key) => values.get(key), keys });
+      const found = await check({ get: (key) => values.get(key), keys }, { files, settings });
       report('error', found.errors);
       report('hazard', found.hazards);
       report('warning', found.warnings);
+      report('warning', found.unknownParameters, 'unknown-parameter');
       reportsOverlap ||= found.reportsOverlap === true;
     } catch (error) {
       report('error', [`its check has failed: ${messageOf(error)}`]);

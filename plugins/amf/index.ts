@@ -29,6 +29,7 @@ export default definePlugin({
   requires: ['files', 'machine', 'power', 'processes', 'recordDisk', 'workers'],
   auxiliaries: [storePlugin],
   check: ({ files, settings }) => problemsOfInitial(files, settings),
+  hostCheck: moduleFile('./cli/host-check.js', import.meta.url),
   nodeReferences,
   ringExtensions: ['membershipHints', 'contact'],
   losses,

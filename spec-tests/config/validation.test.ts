@@ -75,10 +75,13 @@ describe('the validator', () => {
   const fault = (severity: Fault['severity'], text: string, source = 'service fence'): Fault[] => [
     { severity, source, text },
   ];
+  const misspelt: Fault[] = [{ ...fault('warning', 'a')[0]!, code: 'unknown-parameter' }];
   const silent = decodeFaults('', 'SIGKILL');
   for (const [what, before, after, push, edit] of [
     ['a new hazard', [], fault('hazard', 'a'), 'force', 'refused'],
     ['a new warning', [], fault('warning', 'a'), 'accepted', 'accepted'],
+    ['a new unknown parameter', [], misspelt, 'force', 'accepted'],
+    ['an old unknown parameter', misspelt, misspelt, 'accepted', 'accepted'],
     ['an old error on another line', fault('error', 'f:9: a'), fault('error', 'f:4: a'), 'accepted', 'accepted'],
     ['an old hazard with fewer nodes', fault('hazard', 'n1 n2 n3'), fault('hazard', 'n1 n2'), 'force', 'accepted'],
     ['a lost log directory', fault('fatal', 'a', Source.HOST), fault('fatal', 'a', Source.HOST), 'refused', 'accepted'],

@@ -10,7 +10,7 @@ export interface Fault {
   /** The directive, the service, or one of `Source`. */
   readonly source: string;
   /** For the faults that some commands treat specially. A `tolerated` one does not prevent a start. */
-  readonly code?: 'key-file' | 'address' | 'tolerated' | 'quorum-overlap';
+  readonly code?: 'key-file' | 'address' | 'tolerated' | 'quorum-overlap' | 'unknown-parameter';
   /** The cause and the remedy. */
   readonly text: string;
   /** That of `choraled -t`, for the first two severities. */

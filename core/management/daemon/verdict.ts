@@ -22,13 +22,15 @@ export interface Verdict {
 }
 
 const isUnchecked = ({ source }: Fault): boolean => source === Source.UNCHECKED;
+/** An agent's metadata may be wrong, so an unknown parameter is only a warning once it is in use. */
+const isRisk = (fault: Fault): boolean => !isWarning(fault) || fault.code === 'unknown-parameter';
 
 /** Rejects if the daemon would not start with a pushed file. Any other fault that the file in use has too is only a note. */
 export async function judgePush(validator: Validator, proposal: Proposal): Promise<Verdict> {
   const { faults, known } = await validate(validator, proposal);
   refuse(faults.filter(({ severity }) => severity === 'fatal'));
   const isNew = (fault: Fault): boolean => isUnchecked(fault) || !known.some((one) => isSameFault(one, fault));
-  const risks = faults.filter((fault) => !isWarning(fault) && isNew(fault));
+  const risks = faults.filter((fault) => isRisk(fault) && isNew(fault));
   const notes = faults.filter((fault) => !risks.includes(fault) && (fault.source !== Source.HOST || isNew(fault)));
   return { risks: textsOf(risks), notes: textsOf(notes) };
 }
@@ -58,7 +60,7 @@ async function validate(validator: Validator, { stored, next, needsRestart, skip
     return all.some(isUnchecked) ? [...validator.basicFaults(candidate.config), ...all] : all;
   };
   const faults = await faultsOf(next);
-  const needsAll = !faults.every(isWarning) && !faults.some(isUnchecked);
+  const needsAll = faults.some(isRisk) && !faults.some(isUnchecked);
   return { faults, known: needsAll ? await faultsOf(stored) : validator.basicFaults(stored.config) };
 }
 
