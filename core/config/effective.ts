@@ -96,6 +96,15 @@ export function differentSettings(before: EffectiveSettings, after: EffectiveSet
     .filter((one) => one.before !== one.after);
 }
 
+/** The settings outside the daemon's own sections that `after` lacks. An entity with another name counts as removed. */
+export function removedPluginSettings(before: ClusterConfig, after: ClusterConfig): string[] {
+  return differentSettings(effectiveSettings(before), effectiveSettings(after))
+    .filter((one) => one.before !== undefined && (one.after === undefined || one.key.endsWith('.name')))
+    .map(({ key }) => key)
+    .filter((key) => !DAEMON_SECTIONS.test(key));
+}
+
+const DAEMON_SECTIONS = /^(totem|nodelist|quorum|logging|system|uidgid|access|service|satellites|rings)\./;
 const nodeSection = (nodeId: number): string => `nodelist.node(${nodeId})`;
 const linkSection = (link: number): string => (link === 0 ? 'totem.interface' : `totem.interface(${link})`);
 const listOf = (ids: readonly number[], names: readonly string[] = []): string | undefined =>

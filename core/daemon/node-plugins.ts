@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { removedPluginSettings } from '../config/effective.js';
 import type { ClusterConfig, ServiceConfig } from '../config/model.js';
 import { DEPLOYMENTS } from '../protocol/deployment.js';
 import { DEFINITION } from '../protocol/sessions.js';
@@ -285,7 +286,7 @@ export class NodePlugins {
       if (hosted === undefined || this.isDeployed(service)) return [];
       if (replaced.includes(service)) return lossesOfUnload(host, service, true);
       if (section === undefined || next.services.some((other) => sameService(section, other)))
-        return lossesOfChange(hosted, settings);
+        return lossesOfChange(hosted, settings, () => removedPluginSettings(this.daemon.config, next));
       const returns = next.services.some((other) => this.placeOf(other) === place);
       const known = lossesOfUnload(host, service, returns);
       const isKept = returns && hosted.durability !== undefined;

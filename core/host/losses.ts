@@ -46,14 +46,29 @@ export function lossesOfLocalUnload(host: PluginHost, name: string, nodeId: numb
   const { obstacle } = answers.find((answer) => answer.service === name && answer.obstacle !== undefined) ?? {};
   if (obstacle !== undefined && service!.ready) return [`service ${name} cannot go on without this node: ${obstacle}`];
   // The others take over what is handed to them.
-  const isBusy = service!.engine.localWork === 'active' && service!.engine.prepareUnload === undefined;
-  return isBusy ? [`service ${name} would no longer supervise the work on this node`] : [];
+  if (service!.engine.prepareUnload !== undefined) return [];
+  if (service!.engine.localWork === 'active')
+    return [`service ${name} would no longer supervise the work on this node`];
+  // A manifest does not tell whose work it names, and a client's locks end with its connection.
+  const { clients } = host.status.find((one) => one.service === name)!;
+  if (service!.plugin.losses === undefined || clients === 0) return [];
+  return [...losses, `service ${name} would disconnect its clients on this node (${clients})`];
 }
 
-/** @internal The losses of a service that stays and gets another configuration. One that does not run applies none. */
-export function lossesOfChange(service: HostedService, next: NextSettings): string[] {
-  const { plugin, engine, ready } = service;
-  return ready && plugin.losses !== undefined ? asked(service, () => plugin.losses!(engine, next)) : [];
+/**
+ * @internal The losses of a service that stays and gets another configuration. One that does not run applies it at its next start.
+ * Its engine may know too little, so a removed setting counts too. Other changes pass, because they may be the repair.
+ * @param removed lists the settings of plugins that the configuration lacks
+ */
+export function lossesOfChange(service: HostedService, next: NextSettings, removed: () => string[]): string[] {
+  const { name, plugin, engine, ready } = service;
+  if (plugin.losses === undefined) return [];
+  const ask = () => plugin.losses!(engine, next);
+  if (ready) return asked(service, ask);
+  const known = asked(service, ask, () => []);
+  const [setting] = known.length > 0 ? [] : removed();
+  if (setting === undefined) return known;
+  return [`service ${name} ${doubtAbout(service)}, so it cannot tell what would end without ${setting}`];
 }
 
 /** @internal Whether it is the kind of service that has work or data. */
@@ -91,7 +106,11 @@ function evidentLosses({ name, engine, plugin, durability }: HostedService, retu
   return hasData ? [...work, `service ${name} ${replica?.hasData ? 'has' : 'may have'} data in memory`] : work;
 }
 
-function asked(service: HostedService, ask: () => readonly string[]): string[] {
+function asked(
+  service: HostedService,
+  ask: () => readonly string[],
+  withoutAnswer = (cause: string) => [`service ${service.name} cannot tell what would end: ${cause}`],
+): string[] {
   try {
     const losses: unknown = service.watched('losses', ask);
     if (losses instanceof Promise) losses.catch(() => undefined);
@@ -100,6 +119,6 @@ function asked(service: HostedService, ask: () => readonly string[]): string[] {
   } catch (error) {
     // The hook changes nothing, so the engine need not be isolated.
     rethrowViolation(error);
-    return [`service ${service.name} cannot tell what would end: ${messageOf(error)}`.slice(0, MAX_LOSS_LENGTH)];
+    return withoutAnswer(messageOf(error)).map((text) => text.slice(0, MAX_LOSS_LENGTH));
   }
 }

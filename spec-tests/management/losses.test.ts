@@ -31,6 +31,15 @@ describe('management: a change that would stop work or discard data', () => {
     fileOf(1).replace(new RegExp(`service \\{\\s*name: ${plugin}\\s*\\}`), '');
   const push = (text: string, options = {}) => cluster.settled(cluster.daemon(1).push(text, options));
   const reload = (options = {}) => cluster.settled(cluster.daemon(1).reload(options));
+  const unload = (node: number, service: string, force = false) =>
+    cluster.settled(cluster.daemon(node).get(pluginsPart).plugins.unload(service, force));
+  async function fail(service: string): Promise<void> {
+    const hosted = cluster.node(1).host.service(service)!;
+    // The simulator ends a run that logs a bug.
+    hosted.bug = () => undefined;
+    hosted.failUncaught({ service, what: 'a timer', message: 'a test', stack: '' });
+    await cluster.run(3000);
+  }
   const has = (service: string): boolean[] =>
     cluster.nodeIds.map((node) => cluster.node(node).host.service(service) !== undefined);
 
@@ -150,12 +159,10 @@ describe('management: a change that would stop work or discard data', () => {
   it('unloads a service with data from every node but the last', async () => {
     await form(initFile(2, 'chorale/ckpt'));
     await createCheckpoint();
-    const unload = (node: number, force = false) =>
-      cluster.settled(cluster.daemon(node).get(pluginsPart).plugins.unload('ckpt', force));
-    await unload(1);
+    await unload(1, 'ckpt');
     await cluster.run(3000);
-    await rejects(unload(2), /service ckpt .* in (the )?memory.*\n.*--force/);
-    await unload(2, true);
+    await rejects(unload(2, 'ckpt'), /service ckpt .* in (the )?memory.*\n.*--force/);
+    await unload(2, 'ckpt', true);
     expect(has('ckpt')).to.deep.equal([false, false]);
   });
 
@@ -168,6 +175,17 @@ describe('management: a change that would stop work or discard data', () => {
     await cluster.settled(lck.finalize());
     await cluster.run(1000);
     await push(without('chorale/lck'));
+  });
+
+  it('keeps the lock service on the node of a holder', async () => {
+    await form(initFile(3, 'chorale/lck'));
+    const lck = await cluster.settled(new LckLibrary(cluster.program(3)).initialize({}, B_01_01));
+    const resource = await cluster.settled(lck.resourceOpen('r', ResourceOpenFlags.RESOURCE_CREATE, WAIT_NS));
+    await cluster.settled(resource.lock(LockMode.EX, 0, 0n, WAIT_NS));
+    await rejects(unload(3, 'lck'), /lock resources in use.*clients on this node \(1\).*--force/s);
+    await unload(1, 'lck');
+    await unload(3, 'lck', true);
+    expect(has('lck')).to.deep.equal([false, true, false]);
   });
 
   it('does not take a node that is down for an empty one', async () => {
@@ -194,6 +212,17 @@ describe('management: a change that would stop work or discard data', () => {
     await push(fileOf(1).replaceAll('pdu', 'ups'));
   });
 
+  it('lets a push correct the settings of a failed service, but remove none', async () => {
+    const application = (name: string): string =>
+      `application {\nname: ${name}\nnodes: *\nrestartMax: 3\ncomponent {\nname: job\nagent: ocf:test:job\n}\n}\n`;
+    await form(`${initFile(1, 'chorale/amf')}amf {\n${application('shop')}${application('mail')}}\n`);
+    await cluster.until(() => running.size === 1, 'the start');
+    await fail('amf');
+    await rejects(push(fileOf(1).replace(application('shop'), '')), /application shop .* would stop/);
+    await rejects(push(fileOf(1).replace(/^amf \{.*/ms, '')), /service amf has failed.*--force/s);
+    await push(fileOf(1).replaceAll('restartMax: 3', 'restartMax: 4'));
+  });
+
   it("refuses cman's reload without a service that runs, and lets one node force it for all", async () => {
     const service = '<service name="shop"><script name="job" file="/etc/init.d/job"/></service>';
     const nodes = [1, 2, 3].map((id) => `<clusternode name="n${id}" nodeid="${id}"/>`).join('');
@@ -214,6 +243,23 @@ describe('management: a change that would stop work or discard data', () => {
     expect(running.size).to.equal(1);
     await reload({ force: true });
     await cluster.until(() => running.size === 0, 'the stop');
+  });
+
+  it('refuses a misspelt attribute that would restart a service of the resource manager', async () => {
+    const file = (version: number, attribute: string): string =>
+      `<cluster name="shop" config_version="${version}"><totem secauth="off"/>
+      <clusternodes><clusternode name="n1" nodeid="1"/></clusternodes><service name="chorale/rgmanager"/>
+      <rm fencing="no"><service name="shop" unused="1" ${attribute}>
+      <script name="job" file="/etc/init.d/job"/></service></rm></cluster>`;
+    await form(file(1, 'nfslock="1"'));
+    await cluster.until(() => running.size === 1, 'the start');
+    cluster.machine(1).configuration = file(2, 'nfslok="1"');
+    await rejects(reload(), /service:shop .* would restart; .*nfslok is ignored; did you mean nfslock.*--force/);
+    cluster.machine(1).configuration = file(2, 'nfslock="1" note="x"');
+    await reload();
+    await cluster.run(3000);
+    cluster.machine(1).configuration = file(3, 'nfslock="0"');
+    await reload();
   });
 
   describe("with a user's plugin", () => {

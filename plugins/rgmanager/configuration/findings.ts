@@ -9,6 +9,9 @@ const MAX_TIME_LENGTH = 40;
 /** Each search for a similar name can read all names of the file. */
 const MAX_SUGGESTIONS = 50;
 
+/** Whether a warning is one of `warnOfUnknown`. */
+export const isUnknownAttribute = ({ text }: Problem): boolean => /: the attribute \S+ is ignored(;|$)/.test(text);
+
 /** Collects the problems of a configuration, and reads attribute values that can have one. */
 export class Findings {
   /** Counts repetitions too, so that a caller can tell whether a step has failed. */

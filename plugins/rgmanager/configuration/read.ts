@@ -60,6 +60,7 @@ export function readConfiguration(source: Source, types: ResourceTypes = builtIn
     invalidServices: [...invalid],
     errors: findings.list('errors'),
     warnings: findings.list('warnings'),
+    types,
   };
 }
 

@@ -1,3 +1,5 @@
+import type { ResourceTypes } from './resource-type.js';
+
 /** The `<rm>` section of a cluster.conf. All of it is plain data that survives JSON. */
 export interface RmConfiguration extends RmSettings {
   readonly domains: readonly FailoverDomain[];
@@ -8,6 +10,8 @@ export interface RmConfiguration extends RmSettings {
   /** An update with any is refused. */
   readonly errors: readonly Problem[];
   readonly warnings: readonly Problem[];
+  /** The types that it was read with. */
+  readonly types?: ResourceTypes;
 }
 
 export interface RmSettings {
