@@ -9,6 +9,8 @@ export class ServingRing {
   private witnesses = new Set<Daemon>();
   /** Since then, nothing has happened but the end of a daemon. */
   private isUndisturbed = false;
+  /** Since then, the quorum device may have let the other half go on without these daemons. */
+  private readonly outvoted = new Set<Daemon>();
 
   constructor(private readonly world: World) {}
 
@@ -20,7 +22,12 @@ export class ServingRing {
   servedWhole(): void {
     this.witnesses = new Set(this.world.hosts.map(({ daemon }) => daemon!));
     this.isUndisturbed = true;
+    this.outvoted.clear();
     this.changed();
+  }
+
+  lostQuorum(daemon: Daemon): void {
+    this.outvoted.add(daemon);
   }
 
   disturbed(): void {
@@ -44,6 +51,6 @@ export class ServingRing {
 
   private hasFenced(host: Host): boolean {
     const peer = this.world.hosts.find((other) => other !== host)!;
-    return peer.switchedOff?.daemon === host.daemon;
+    return peer.switchedOff?.daemon === host.daemon && !this.outvoted.has(host.daemon!);
   }
 }

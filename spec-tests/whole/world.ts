@@ -9,6 +9,7 @@ import type { ProductAction, Setting } from '../fence/search/history.js';
 import { Host } from '../fence/search/host.js';
 import { Property as Fencing } from '../fence/search/properties.js';
 import { QuickCluster } from '../fence/search/quick-cluster.js';
+import { perform } from '../fence/search/steps.js';
 import { type Log, World } from '../fence/search/world.js';
 import { Property as Procedures } from '../procedures/simulated/properties.js';
 import { unequalDistances } from '../sim/cluster-run.js';
@@ -60,7 +61,7 @@ export class WholeWorld extends World<WholeHost> {
   declare readonly cluster: MachineCluster & QuickCluster;
   readonly clients: Clients = new Clients(this);
   readonly operator: Operator;
-  private readonly serving = new ServingRing(this);
+  readonly serving = new ServingRing(this);
   private changedAt = 0;
   private hasAcceptedLoss = false;
   private hasFormed!: () => void;
@@ -148,7 +149,13 @@ export class WholeWorld extends World<WholeHost> {
     if (this.setting.method === 'none' && absent.some(({ hasPower }) => hasPower)) return;
     this.note(`accept-loss on ${id}`);
     this.hasAcceptedLoss ||= hasNewDisk;
-    for (const one of absent) this.givesUp(one);
+    for (const one of absent) {
+      this.givesUp(one);
+      // The manual says to empty such a host before it returns, because it could serve its own state beside the accepted one.
+      if (!one.hasGoneOnAlone) continue;
+      perform(this, 'power', one);
+      perform(this, 'wipe', one);
+    }
     for (const { name, durability } of host.services) if (durability) acceptLoss(host, name).catch(() => undefined);
   }
 
@@ -252,7 +259,9 @@ class WholeHost extends Host {
     this.world.operator.daemonStarted?.(this.process);
     // A loss of quorum may last only for one synchronization.
     (daemon.node.host.service('quorum')!.engine as QuorumEngine).onReport(({ quorate }) => {
-      if (!quorate) clients.effects.hostFailed(this);
+      if (quorate) return;
+      clients.effects.hostFailed(this);
+      this.world.serving.lostQuorum(daemon);
     });
     const { node } = daemon;
     node.authority.viewFor({ run: (_, listener) => listener(), onEnd: () => undefined }).follow(() => {
