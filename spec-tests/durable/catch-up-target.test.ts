@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { CatchUpTarget } from '../../core/replication/durable/catch-up-target.js';
+import { Confidential } from '../../core/replication/durable/confidential.js';
 import { Fetch } from '../../core/replication/durable/messages.proto.js';
 import { stoppedClock } from '../../core/sim/core-services.js';
 import { LogBench } from '../storage/log-bench.js';
@@ -30,7 +31,7 @@ describe('a catch-up beside more writes than the node can hold', () => {
       clock: stoppedClock,
       logger: silentLogger,
       machine: { committed: 0 },
-      service: {},
+      service: { confidential: new Confidential(undefined, () => undefined) },
       transfers: {},
     };
     const target = new CatchUpTarget(context as never, { epoch: EPOCH, last: { epoch: EPOCH, index: 1 } } as never);

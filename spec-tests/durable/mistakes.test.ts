@@ -83,6 +83,8 @@ describe('a durable plugin with a mistake', () => {
     await differ(2);
     cluster.crash(2);
     await cluster.together(1);
+    // Without a proof, node 1 could not restart alone.
+    cluster.node(1).authority.acknowledge(2);
     await cluster.run(COMPARED_MS);
     expect(await cluster.ask(1, Quota.take, 1)).to.include('run on node 1: chorale plugin repair journal --keep');
     await cluster.upgrade(1, {});
