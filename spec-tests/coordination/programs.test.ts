@@ -56,6 +56,14 @@ describe('close()', () => {
     });
   }
 
+  scenario('does not wait for a plain lock whose properties were copied', async ({ one, sleep }) => {
+    const copies: object[] = [];
+    void one.lock('a').then((lock) => copies.push({ ...lock }));
+    await sleep(1000);
+    expect(copies).to.have.length(1);
+    expect(await Promise.race([one.close().then(() => 'closed'), sleep(5000)])).to.equal('closed');
+  });
+
   scenario('waits for the other loops of the function that calls it', async ({ one, two, sleep }) => {
     for (const ms of [100, 2000]) await one.queue('q').add(ms);
     const body = async (job: Job): Promise<void> => {

@@ -99,14 +99,10 @@ export class Locks {
       if (!claim.controller.signal.aborted) end ??= this.shutdown.begin('holder', ...callersOf(enterScope, 3).slice(1));
       return release;
     };
-    return {
-      ...holdOf(claim),
-      release,
-      // `await using` reads this at its declaration. Without that, the program may leave the release to `close`.
-      get [Symbol.asyncDispose]() {
-        return enterScope();
-      },
-    };
+    // `await using` reads this at its declaration. Without that, the program may leave the release to `close`. The property is not
+    // enumerable, because a spread would read it too.
+    const get = (): typeof release => enterScope();
+    return Object.defineProperty({ ...holdOf(claim), release }, Symbol.asyncDispose, { get }) as Lock;
   }
 
   async withLock<T>(name: string, args: WorkArguments<T>): Promise<T> {
