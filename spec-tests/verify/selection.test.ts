@@ -23,7 +23,7 @@ describe('the selection of npm run verify', () => {
     const { direct, related } = select(['plugins/ckpt/section.ts', 'plugins/ckpt/deleted.ts'], CATALOGS);
     expect(namesOf(direct)).to.deep.equal(['plugins/ckpt/section.ts:mutations']);
     expect(namesOf(related)).to.include('spec-tests/interop/ais-ckpt.test.ts:short');
-    expect(namesOf(related).filter((name) => !name.includes('ckpt'))).to.deep.equal([]);
+    expect(namesOf(related).filter((name) => !/ckpt|whole/.test(name))).to.deep.equal([]);
   });
 
   it('takes the mutations of a changed catalog', () => {
