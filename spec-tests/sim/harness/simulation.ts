@@ -265,7 +265,7 @@ export class Simulation {
     const progress = (): number => recorder.ownDelivered + recorder.clientEvents;
     // A message of many frames can take longer than one DRAIN_MS.
     const waiting = (): number => this.nodes.reduce((sum, { node }) => sum + (node?.ringCounters.waiting ?? 0), 0);
-    const isBusy = (): boolean => recorder.outstanding > 0 || this.services.waiting;
+    const isBusy = (): boolean => recorder.outstanding > 0 || this.services.waiting || waiting() > 0;
     if (!isBusy() || this.plan.byzantine) return;
     const rings = recorder.rings;
     let [before, waited] = [-1, 0];
