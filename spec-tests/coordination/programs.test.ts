@@ -40,8 +40,9 @@ describe('close()', () => {
     'a leader that returns it': (client) => client.lead('a', async () => client.close()),
     'nested holders': (client) => failure(client.withLock('a', () => client.withLock('b', () => client.close()))),
     'a holder with "await using"': async (client) => {
-      await using _lock = await client.lock('a');
+      await using lock = await client.lock('a');
       await client.close();
+      expect(lock.signal.aborted).to.equal(true);
     },
     'an open job': (client) => loop(client, () => client.close()),
     'a job that is done': (client) => loop(client, (job) => job.done().then(() => client.close())),
@@ -98,7 +99,8 @@ describe('close()', () => {
   const WORK: Record<string, (client: Cluster, step: () => Promise<void>) => Promise<unknown>> = {
     'a lock': (client, step) => failure(client.withLock('a', step)),
     'a lock of "await using"': async (client, step) => {
-      await using _lock = await client.lock('a');
+      await using lock = await client.lock('a');
+      expect(lock.signal.aborted).to.equal(false);
       await step();
     },
     'a leadership': (client, step) => client.lead('a', step),
