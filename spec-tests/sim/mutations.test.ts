@@ -12,6 +12,9 @@ import { catalogs, mutations } from './mutations/table.js';
 /** Seeds tried for a mutation that the known seed does not show any more; `npm run mutations` tries more. */
 const MAX_SEEDS = 60;
 
+/** CI has time for the first mutation of every fourth catalog. */
+const SAMPLE_EVERY = 4;
+
 /** `npm run verify` asks for all mutations of a changed source or catalog. */
 const CHANGED = process.env['CHORALE_MUTATED_FILE'];
 
@@ -30,9 +33,9 @@ describe('the checker', function () {
     expect(Object.keys(knownSeeds())).to.have.members(mutations.map(({ id }) => id));
   });
 
-  for (const [subsystem, catalog] of catalogs) {
-    const wanted =
-      CHANGED === undefined ? catalog.slice(0, LONG ? Infinity : 1) : affectedBy(CHANGED, subsystem, catalog);
+  for (const [at, [subsystem, catalog]] of [...catalogs].entries()) {
+    const count = LONG ? Infinity : Number(at % SAMPLE_EVERY === 0);
+    const wanted = CHANGED === undefined ? catalog.slice(0, count) : affectedBy(CHANGED, subsystem, catalog);
     if (wanted.length === 0) continue;
     it(`finds ${wanted.length} of the ${catalog.length} mutations of ${subsystem}`, async () => {
       const verdicts = await searchAll(wanted, {

@@ -1,4 +1,5 @@
-// @slow
+// @busy
+// @minutes 2
 import { expect } from 'chai';
 import { connect } from '../../core/coordination/client/index.js';
 import { needsReleases } from '../released/builds.js';
