@@ -2,8 +2,12 @@ import { mayBePair, type QuorumRules } from '../durability.js';
 
 /** @internal Whether the voters are fixed, and no ring can have the authority without one of these nodes. */
 export function isFixedMajority(nodes: readonly number[], rules: QuorumRules): boolean {
-  if (rules.disjoint || mayBePair(rules)) return false;
+  return !rules.disjoint && !mayBePair(rules) && hasMostVotes(new Set(nodes), rules.votes);
+}
+
+/** @internal Whether these nodes have more than half of the votes. */
+export function hasMostVotes(nodes: ReadonlySet<number>, votes: ReadonlyMap<number, number>): boolean {
   let lead = 0;
-  for (const [node, votes] of rules.votes) lead += nodes.includes(node) ? votes : -votes;
+  for (const [node, count] of votes) lead += nodes.has(node) ? count : -count;
   return lead > 0;
 }

@@ -1,3 +1,4 @@
+import { hasMostVotes } from '../../host/authority/fixed-majority.js';
 import type { Hello, ServedRing } from '../messages.proto.js';
 
 type Hellos = ReadonlyMap<number, Hello>;
@@ -95,8 +96,7 @@ function hasWitnesses(hellos: Hellos, members: readonly number[], votes: Readonl
     const isOld = history?.served !== undefined && history.isDispensable === undefined;
     for (const survivor of isOld ? members : (history?.survivors ?? [])) witnesses.add(survivor);
   }
-  const balance = [...votes].reduce((sum, [node, count]) => sum + (witnesses.has(node) ? count : -count), 0);
-  return balance > 0 || members.every((node) => witnesses.has(node));
+  return hasMostVotes(witnesses, votes) || members.every((node) => witnesses.has(node));
 }
 
 /** Of two records of one ring, the later one has seen more engines leave. */
