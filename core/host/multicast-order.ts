@@ -43,11 +43,8 @@ function havePassed(marks: Marks): boolean {
 export class MulticastOrder {
   private readonly multicasters = new Map<number, Set<Multicaster>>();
   private readonly waiting = new Set<Waiter>();
-  /** It has had a multicaster. */
-  isUsed = false;
 
   add(pid: number, multicaster: Multicaster): void {
-    this.isUsed = true;
     // The kernel reports 0 for all processes outside the daemon's namespace.
     if (pid > 0) this.multicasters.set(pid, (this.multicasters.get(pid) ?? new Set<Multicaster>()).add(multicaster));
   }

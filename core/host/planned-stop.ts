@@ -2,10 +2,10 @@ import type { Clock, Timer } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import { nodeList } from '../base/node-list.js';
 import { CatchUpWatch } from './catch-up-watch.js';
-import type { ClientHub } from './client-hub.js';
 import { describeObstacles, type Departure, type ServiceAnswer } from './departure.js';
 import type { HostedService } from './hosted-service.js';
 import type { Retirement } from './in-memory-replica.js';
+import type { LastMulticasts, Steps } from './last-multicasts.js';
 
 const POLL_MS = 25;
 /** The wait for anything that shows no progress: an election, a ring that forms, a hook without a timeout of its own. */
@@ -45,7 +45,7 @@ export interface StoppingNode {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly clients: Pick<ClientHub, 'exiting' | 'mayHaveLastMessages'>;
+  readonly lastMulticasts: Pick<LastMulticasts, 'wait'>;
   services(): readonly HostedService[];
   checkDeparture(departure: Departure): readonly ServiceAnswer[];
 }
@@ -55,9 +55,6 @@ export interface StoppingNode {
  * work over before an `unload`, or only `store` their states.
  */
 type StopExtent = 'whole' | 'workloads' | 'rest' | 'unload' | 'store';
-
-/** Yields what it waits for, and is resumed at the next poll. */
-type Steps = Generator<string, void>;
 
 /** The handover before a node leaves its ring. It cannot be refused, so every step ends when nothing progresses. */
 export class PlannedStop {
@@ -100,7 +97,10 @@ export class PlannedStop {
 
   private *run(): Steps {
     const beganAt = this.node.clock.now();
-    if (this.extent !== 'rest') yield* this.announceAfterLastMessages();
+    const lastMulticasts = this.node.lastMulticasts.wait();
+    if (this.extent !== 'rest') this.peers?.announceStop(false);
+    // First, because the messages of the later steps would spend their time limits behind a backlog.
+    yield* lastMulticasts;
     yield* this.awaitCopies(this.extent === 'rest' ? 0 : STEP_MS);
     const members = this.peers?.running ?? [];
     if (this.extent !== 'rest') {
@@ -110,6 +110,8 @@ export class PlannedStop {
     }
     yield* this.awaitStoppingPeers();
     if (this.extent === 'workloads') return;
+    // The workloads that have just stopped may have been senders too.
+    yield* this.node.lastMulticasts.wait();
     const asked = this.peers?.running ?? [];
     yield* this.awaitDeviceVotes();
     // A node may have returned meanwhile.
@@ -124,26 +126,6 @@ export class PlannedStop {
     if (this.hasNewMembers(members)) yield* this.awaitCopies(STEP_MS);
     if (this.hasNewMembers(asked)) yield* this.awaitDeviceVotes();
     yield* this.storeStates(losses);
-  }
-
-  /** The announcement is sent behind the last messages of departed clients, so its delivery shows that those have left this node. */
-  private *announceAfterLastMessages(): Steps {
-    const { clients, clock, log, nodeId } = this.node;
-    const mustWait = clients.mayHaveLastMessages;
-    const step = 'the last messages of programs that have exited wait for the ring';
-    // The ring may be waiting for a silent node.
-    const deadline = clock.now() + (this.peers?.ringTimeoutMs ?? 0) + STEP_MS;
-    while (clients.exiting.size > 0 && clock.now() < deadline) yield step;
-    this.peers?.announceStop(false);
-    if (!mustWait) return;
-    let hasNewRing = false;
-    while ((this.peers?.isStable === false || this.peers?.running.includes(nodeId)) && clock.now() < deadline) {
-      hasNewRing ||= this.peers?.isStable === false;
-      yield step;
-    }
-    // A new ring has the announcement in its synchronization, ahead of the send queue.
-    while (hasNewRing && clients.mayHaveLastMessages && clock.now() < deadline) yield step;
-    if (clock.now() >= deadline) log.log('warning', `Node ${nodeId} goes on with its stop, although ${step}`);
   }
 
   private get nodeStays(): boolean {

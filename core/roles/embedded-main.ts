@@ -140,7 +140,7 @@ async function serve(daemon: Daemon): Promise<FromNode> {
   if (end !== undefined && end.reason === undefined && settings.socketPath !== undefined) return { kind: 'ended' };
   if (end !== undefined) return { kind: 'ended', reason: end.reason ?? 'it was told to shut down' };
   // The program's multicasts were accepted, and no daemon stays to send them.
-  if (order.isUsed) await Promise.race([daemon.node.sendLastMulticasts(order.handled(process.pid)), daemon.ended]);
+  void daemon.node.hub.processEnds(process.pid, order.handled(process.pid));
   await daemon.handOver();
   await Promise.race([daemon.leave(), sleep(LEAVE_DEADLINE_MS, undefined, { ref: false })]);
   return { kind: 'ended' };

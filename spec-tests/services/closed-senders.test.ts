@@ -1,9 +1,17 @@
 import { expect } from 'chai';
 import { openCpg } from '../../core/client/cpg/index.js';
-import { VirtualTransport } from '../../core/sim/virtual-transport.js';
+import type { MachineCluster } from '../../core/sim/configured/cluster.js';
 import { scenario } from '../coordination/scenario.js';
 import { operatedCluster } from '../management/operated-cluster.js';
 import { initFile } from '../whole/files.js';
+
+interface SenderRun {
+  readonly cluster: MachineCluster;
+  send(count: number): Promise<void>;
+  close(): void;
+  /** Stops the sender's node, and resolves to the number of messages that the reader has got. */
+  stop(): Promise<number>;
+}
 
 describe('a CPG client that closes right after its multicasts', () => {
   scenario('leaves its group after all of them, and can join it again', async ({ cluster, sleep }) => {
@@ -20,47 +28,92 @@ describe('a CPG client that closes right after its multicasts', () => {
     expect(seen).to.deep.equal([...Array<string>(200).fill('message'), 'membership', 'membership']);
   });
 
-  it('does not keep an embedded node that can form no ring', async () => {
-    const { cluster } = await operatedCluster(initFile(1));
-    const { checkInterface } = VirtualTransport.prototype;
+  /** Node 1 sends to a reader on node 2. The ring has no leases, so it waits for a silent node. */
+  async function withSender(test: (run: SenderRun) => Promise<void>, latencyMs?: number): Promise<void> {
+    const file = initFile(3).replace(/host_timeout: \d+/, '');
+    const { cluster } = await operatedCluster(file, latencyMs === undefined ? {} : { latencyMs });
     try {
-      cluster.powerOff(1);
-      // A node whose interface is down at its start does not even form a ring of itself.
-      VirtualTransport.prototype.checkInterface = () => undefined;
-      await cluster.start(1);
-      await cluster.run(5000);
-      const node = cluster.node(1);
-      expect(node.members).to.deep.equal([]);
-      await cluster.settled(node.sendLastMulticasts(Promise.resolve()));
-      await cluster.settled(cluster.daemon(1).stop());
+      const open = (node: number) => cluster.settled(openCpg(cluster.program(node)));
+      const [sender, reader] = [await open(1), await open(2)];
+      for (const client of [reader, sender]) await cluster.settled(client.join('orders'));
+      await cluster.run(3000);
+      let seen = 0;
+      reader.listen((event) => void (event.kind === 'message' && seen++));
+      const send = async (count: number): Promise<void> => {
+        for (let i = 0; i < count; i++) await cluster.settled(sender.multicast(new Uint8Array(50_000)));
+      };
+      const stop = async (): Promise<number> => {
+        let hasStopped = false;
+        void cluster
+          .daemon(1)
+          .stop()
+          .then(() => (hasStopped = true));
+        await cluster.until(() => hasStopped, 'the stop', 200_000);
+        await cluster.run(10_000);
+        return seen;
+      };
+      await test({ cluster, send, stop, close: () => sender.close() });
     } finally {
-      VirtualTransport.prototype.checkInterface = checkInterface;
       cluster.close();
     }
-  });
+  }
 
   for (const count of [1, 50]) {
-    it(`has ${count} of them sent by a node that stops while the ring waits for another`, async () => {
-      const { cluster } = await operatedCluster(initFile(3).replace(/host_timeout: \d+/, ''));
-      try {
-        const open = (node: number) => cluster.settled(openCpg(cluster.program(node)));
-        const [sender, reader] = [await open(1), await open(2)];
-        for (const client of [reader, sender]) await cluster.settled(client.join('orders'));
-        await cluster.run(100);
-        let seen = 0;
-        reader.listen((event) => void (event.kind === 'message' && seen++));
+    it(`has ${count} of them sent by a node that stops while the ring waits for another`, () =>
+      withSender(async ({ cluster, send, close, stop }) => {
         cluster.partition([1, 2], [3]);
         await cluster.run(1000);
-        for (let i = 0; i < count; i++) await cluster.settled(sender.multicast(new Uint8Array(50_000)));
-        sender.close();
+        await send(count);
+        close();
         await cluster.run(10);
-        expect(seen).to.equal(0);
-        await cluster.settled(cluster.daemon(1).stop());
-        await cluster.run(2000);
-        expect(seen).to.equal(count);
-      } finally {
-        cluster.close();
-      }
-    });
+        expect(await stop()).to.equal(count);
+      }));
   }
+
+  it('has a backlog sent that takes longer than the timeouts of a ring of distant nodes', () =>
+    withSender(async ({ cluster, send, close, stop }) => {
+      cluster.partition([1, 2], [3]);
+      await send(200);
+      close();
+      await cluster.run(10);
+      expect(await stop()).to.equal(200);
+    }, 300));
+
+  it('has them sent if it closes while the workloads of its node stop', () =>
+    withSender(async ({ cluster, send, close, stop }) => {
+      await cluster.settled(cluster.node(1).host.stopWorkloads());
+      await send(200);
+      close();
+      await cluster.run(10);
+      expect(await stop()).to.equal(200);
+    }, 100));
+
+  it('has those sent again that the other members have not received', () =>
+    withSender(async ({ cluster, send, close, stop }) => {
+      cluster.lose(0.1);
+      await send(5);
+      close();
+      await cluster.run(1);
+      expect(await stop()).to.equal(5);
+    }, 100));
+
+  it('has them sent if its process ends with the node, as an embedded one does', () =>
+    withSender(async ({ cluster, send, stop }) => {
+      const { hub } = cluster.node(1);
+      const session = [...hub.clients].find(({ hasBulk }) => hasBulk)!;
+      cluster.partition([1, 2], [3]);
+      await send(1);
+      await cluster.run(10);
+      await hub.processEnds(session.pid, Promise.resolve());
+      expect(await stop()).to.equal(1);
+    }, 300));
+
+  it('does not keep a node whose ring never takes them', () =>
+    withSender(async ({ cluster, send, close, stop }) => {
+      cluster.node(1).hub.room.canMulticast = () => false;
+      await send(1);
+      close();
+      await cluster.run(10);
+      expect(await stop()).to.equal(0);
+    }, 300));
 });

@@ -4,6 +4,8 @@ export class SendQueue {
   private bytes: Int32Array;
   private head = 0;
   private count = 0;
+  /** The frames that have left, less those put in front. A frame that is pushed now leaves at `dequeued + length`. */
+  dequeued = 0;
 
   /** `capacity` limits the packing layer; `append` and `unshift` may exceed it temporarily. */
   constructor(private readonly capacity: number) {
@@ -33,6 +35,7 @@ export class SendQueue {
     this.head = (this.head + this.frame.length - 1) % this.frame.length;
     this.frame[this.head] = frame;
     this.bytes[this.head] = bytes;
+    this.dequeued--;
     this.count++;
   }
 
@@ -46,6 +49,7 @@ export class SendQueue {
     const frame = this.frame[this.head]!;
     this.head = (this.head + 1) % this.frame.length;
     this.count--;
+    this.dequeued++;
     return frame;
   }
 

@@ -9,8 +9,8 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
     fault: 'a rolling restart deletes a checkpoint',
     // AMF waits for the transfer too, so the fault returns only without the whole handover.
     file: 'core/host/planned-stop.ts',
-    find: 'yield* this.announceAfterLastMessages();',
-    replace: 'return;',
+    find: 'const beganAt = this.node.clock.now();',
+    replace: 'const beganAt = 0; return;',
     properties: [Property.MEMORY],
   },
   {
