@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { connect } from 'chorale';
 import { B_01_01, defineService } from 'chorale/sdk';
+import type { Candidate } from '../../core/config/validation/validator-process.js';
 import { pluginsPart } from '../../core/daemon/parts/reload.js';
+import { validationPart } from '../../core/daemon/parts/validation.js';
 import type { MachineCluster } from '../../core/sim/configured/cluster.js';
 import { stoppedBy } from '../../plugins/amf/cli/removals.js';
 import { Operations } from '../../plugins/amf/operations.js';
@@ -94,6 +96,28 @@ describe('management: a change that would stop work or discard data', () => {
     await rejects(push(renamed), /application shop .* would stop/);
     cluster.machine(1).configuration = renamed;
     await rejects(reload(), /application shop .* would stop/);
+  });
+
+  it('refuses a reload that adds an unknown parameter, but not one that keeps it', async () => {
+    const component = 'component {\nname: job\nagent: ocf:test:job\nparameters {\nip: a\n}\n}\n';
+    await form(`${initFile(1, 'chorale/amf')}amf {\napplication {\nname: shop\nnodes: *\n${component}}\n}\n`);
+    // The simulator's validator runs no agents.
+    cluster.daemon(1).get(validationPart).allFaults = async (candidate) =>
+      [...((candidate as Candidate).text ?? '').matchAll(/^pi\d/gm)].map(([name]) => ({
+        severity: 'warning',
+        source: 'service amf',
+        code: 'unknown-parameter',
+        text: `no parameter ${name}`,
+      }));
+    const edit = (from: string, to: string) => (cluster.machine(1).configuration = fileOf(1).replace(from, to));
+    edit('ip: a', 'pi1: a');
+    await rejects(reload(), /no parameter pi1.*chorale reload --force/);
+    await reload({ force: true });
+    edit('pi1: a', 'pi1: b');
+    await reload();
+    await push(fileOf(1).replace('pi1', 'pi2'), { force: true });
+    edit('pi2: b', 'pi2: c');
+    await reload();
   });
 
   it('refuses an amf section that lacks a component or an SI, in either form of the section', async () => {

@@ -2,6 +2,7 @@ import type { Clock } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
 import type { Logger, LoggerOf } from '../../base/logger.js';
 import type { ClusterConfig } from '../../config/model.js';
+import type { Candidate } from '../../config/validation/validator-process.js';
 import type { Capabilities } from '../../host/capabilities.js';
 import { Container, type ServiceIdentifier } from '../../host/container.js';
 import { importPlugin as importHere } from '../../host/import-plugin.js';
@@ -41,6 +42,8 @@ export interface Part<Prepared = unknown> {
   ready?(): Promise<void> | undefined;
   /** Rejects if a reload to this configuration would. Acquires nothing. */
   checkReload?(next: ClusterConfig): Promise<unknown>;
+  /** The reasons why a reload to this file needs `--force`, besides the losses of the services. */
+  reloadRisks?(next: Candidate, stored: Candidate): Promise<string[]>;
   /** Does everything that can fail, and changes nothing. */
   prepareReload?(next: ClusterConfig): Prepared | Promise<Prepared>;
   commitReload?(next: ClusterConfig, prepared: Prepared): void;

@@ -38,6 +38,8 @@ export const reloadPart = definePart('reload', (daemon) => new Reloader(daemon, 
 export class Reloader implements Part {
   /** The configuration as it was last read, with the settings that wait for a restart. */
   loaded: ClusterConfig;
+  /** The text of `loaded`, if it is known. An operator edits the file before a reload. */
+  loadedText: string | undefined;
   /** While set, reloads use it in place of the file. */
   substitute: ClusterConfig | undefined;
   private pending: readonly string[] = [];
@@ -54,6 +56,10 @@ export class Reloader implements Part {
     private readonly access: NodeAccess,
   ) {
     this.loaded = daemon.config;
+  }
+
+  start(): void {
+    void this.readText().then((text) => (this.loadedText ??= text));
   }
 
   extendOverview(overview: Overview): Overview {
@@ -107,11 +113,13 @@ export class Reloader implements Part {
       access.command('reloadKey', { wanted: keys.wanted }, () => progress.keyLoaded());
       const loaded = substitute ?? read ?? (await this.read());
       const { config, changes, notApplied, pending } = reloadConfig(daemon.config, loaded, substitute !== undefined);
+      const text = substitute === undefined ? await this.readText() : this.loadedText;
       // The nodes have agreed on the other two.
-      const losses = (substitute ?? read) ? undefined : await this.lossesOf(config);
+      const losses = (substitute ?? read) ? undefined : await this.lossesOf(config, text);
       if (losses !== undefined) throw new Error(losses);
       await reloadParts(daemon.parts, config, () => access.command('reloadParsed', null, () => progress.parsed()));
       this.loaded = loaded;
+      this.loadedText = text;
       this.pending = pending;
       for (const line of notApplied) daemon.log.log('warning', line);
       const waiting = notApplied.length > 0 ? `; ${notApplied.length} require a restart of the node (see the log)` : '';
@@ -133,7 +141,7 @@ export class Reloader implements Part {
       config = this.substitute ?? (await this.read());
       const next = reloadConfig(this.daemon.config, config).config;
       for (const part of this.daemon.parts) await part.checkReload?.(next);
-      const losses = await this.lossesOf(next);
+      const losses = await this.lossesOf(next, await this.readText());
       return { config, ...(losses !== undefined && { losses }) };
     } catch (error) {
       return { ...(config && { config }), problem: messageOf(error) };
@@ -141,11 +149,20 @@ export class Reloader implements Part {
   }
 
   /** The reason to refuse a reload that nobody has forced. Each node may be reloading, so none counts on another's copy. */
-  private async lossesOf(next: ClusterConfig): Promise<string | undefined> {
+  private async lossesOf(next: ClusterConfig, text: string | undefined): Promise<string | undefined> {
     if (this.forced > 0) return undefined;
-    const { readText = () => readFile(next.file).then(decodeConfig) } = this.daemon.get(dependencies.options);
-    const losses = await this.daemon.get(pluginsPart).plugins.lossesOf(next, await readText().catch(() => undefined));
+    const losses = await this.daemon.get(pluginsPart).plugins.lossesOf(next, text);
+    const stored = { config: this.loaded, text: this.loadedText };
+    for (const part of this.daemon.parts)
+      losses.push(...((await part.reloadRisks?.({ config: next, text }, stored)) ?? []));
     return losses.length === 0 ? undefined : `${losses.join('; ')}. If you intend this, run "chorale reload --force"`;
+  }
+
+  private readText(): Promise<string | undefined> {
+    const { readText = () => readFile(this.daemon.config.file).then(decodeConfig) } = this.daemon.get(
+      dependencies.options,
+    );
+    return readText().catch(() => undefined);
   }
 
   private async read(): Promise<ClusterConfig> {

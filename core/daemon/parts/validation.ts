@@ -1,6 +1,6 @@
 import { overlapOf, type Overlap } from '../../base/quorum-overlap.js';
 import type { ClusterConfig } from '../../config/model.js';
-import { isWarning, textsOf, type Fault } from '../../config/validation/faults.js';
+import { Source, isSameFault, isWarning, textsOf, type Fault } from '../../config/validation/faults.js';
 import { quorumFaults, votingIn } from '../../config/validation/quorum-faults.js';
 import {
   decodeFaults,
@@ -50,6 +50,19 @@ export class Validation implements Part {
 
   basicFaults(config: ClusterConfig): Fault[] {
     return basicFaults(config, { role: { isInNodelist: true, isLatencyCritical: true } });
+  }
+
+  /** The unknown parameters that a file adds. The validator is slow, so it runs only for a file with the section of a plugin that has a check. */
+  async reloadRisks(next: Candidate, stored: Candidate): Promise<string[]> {
+    const checked = this.daemon.node.host.services.filter(({ plugin }) => plugin.hostCheck !== undefined);
+    const hasSection = checked.some(({ name }) => next.config.entries.some(({ path }) => path.startsWith(`${name}.`)));
+    if (!hasSection || next.text === stored.text) return [];
+    const faults = await this.allFaults(next);
+    const unknown = faults.filter(({ code }) => code === 'unknown-parameter');
+    if (unknown.length === 0) return textsOf(faults.filter(({ source }) => source === Source.UNCHECKED));
+    // Without a text, the validator would read the next file again.
+    const known = stored.text === undefined ? [] : await this.allFaults(stored);
+    return textsOf(unknown.filter((fault) => !known.some((one) => isSameFault(one, fault))));
   }
 
   /** Why the daemon would not start again with its present services; empty if it would. An embedded node has no files to check. */

@@ -57,7 +57,7 @@ export interface NodeConfigDependencies {
   /** Why the ring must carry no secret, code or command. */
   exposure(): string | undefined;
   validator(): Validator;
-  reloader(): Pick<Reloader, 'request' | 'loaded' | 'substitute'>;
+  reloader(): Pick<Reloader, 'request' | 'loaded' | 'loadedText' | 'substitute'>;
   connectivity(): Connectivity;
   /** The hooks of the loaded plugins. */
   nodeReferences(): readonly NodeReferences[];
@@ -216,6 +216,7 @@ export class NodeConfig implements ConfigWork {
         this.displaced = reloader.substitute = undefined;
       }
       this.bytes = bytes;
+      reloader.loadedText = decodeConfig(bytes);
       for (const old of this.prepared.keys()) if (old <= version) this.prepared.delete(old);
       this.announce(0);
     });
