@@ -65,6 +65,41 @@ describe('close()', () => {
     expect(await Promise.race([one.close().then(() => 'closed'), sleep(5000)])).to.equal('closed');
   });
 
+  scenario('leaves each plain lock held until its release', async ({ one, two, cluster, sleep }) => {
+    const [a, b] = [await one.lock('a'), await one.lock('b')];
+    const held = async () => (await two.locks()).map(({ name }) => name);
+    const written = one.map.set('last', 1, { session: true });
+    const began = cluster.now;
+    await Promise.all([one.close(), written]);
+    expect([cluster.now - began < 1000, one.available, a.signal.reason.code]).to.deep.equal([true, false, 'CLOSED']);
+    expect(await failure(one.map.get('last'))).to.match(/^CLOSED/);
+    await sleep(25_000);
+    expect(await held()).to.deep.equal(['a', 'b']);
+    await a.release();
+    expect(await held()).to.deep.equal(['b']);
+    await b.release();
+    expect([await held(), await two.map.get('last')]).to.deep.equal([[], undefined]);
+  });
+
+  scenario('passes a plain lock on after graceMs, also at a second call', async ({ one, two, cluster }) => {
+    await one.lock('a');
+    await one.close();
+    const began = cluster.now;
+    await Promise.all([one.close({ graceMs: 1000 }), two.lock('a')]);
+    expect(cluster.now - began).to.be.within(1000, 1300);
+  });
+
+  scenario('passes a plain lock on when its program exits, or loses its node', async ({ two, client, cluster }) => {
+    const program = cluster.program(1);
+    const [exiting, cut] = [await connect(program), await client(3)];
+    const [, lock] = [await exiting.lock('a'), await cut.lock('b')];
+    await Promise.all([exiting.close(), cut.close()]);
+    program.kill();
+    await two.lock('a', { timeoutMs: 1000 });
+    cluster.crash(3);
+    await Promise.all([two.lock('b'), lock.release()]);
+  });
+
   scenario('waits for the other loops of the function that calls it', async ({ one, two, sleep }) => {
     for (const ms of [100, 2000]) await one.queue('q').add(ms);
     const body = async (job: Job): Promise<void> => {

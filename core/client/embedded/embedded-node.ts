@@ -1,7 +1,7 @@
 import { access, constants, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Worker } from 'node:worker_threads';
+import { Worker, type MessagePort } from 'node:worker_threads';
 import { messageOf } from '../../base/errors.js';
 import { createDirectory } from '../../platform/create-directory.js';
 import { optionalNative } from '../../platform/native.js';
@@ -45,6 +45,7 @@ export class EmbeddedNode implements LibraryBindings {
   readonly #started: Promise<unknown>;
   /** Resolves if the thread outlasts its node for too long. */
   readonly #overdue: Promise<ClusterError>;
+  readonly #ports = new Set<MessagePort>();
   #isRunning = true;
 
   private constructor(
@@ -140,11 +141,23 @@ export class EmbeddedNode implements LibraryBindings {
 
   readonly connect = async (service: string): Promise<ServiceConnection> => {
     if (!this.#isRunning) throw nodeHasStopped();
-    return connectToThread(this.#thread, service);
+    return connectToThread(this.#thread, service, this.#ports);
   };
+
+  /** @internal The node no longer keeps the process alive. `stop` is called when nothing else does either. */
+  whenIdle(stop: () => void): void {
+    for (const handle of [this.#thread, ...this.#ports]) handle.unref();
+    const idle = (): void => {
+      this.#thread.ref();
+      stop();
+    };
+    process.once('beforeExit', idle);
+    void this.ended.then(() => process.off('beforeExit', idle));
+  }
 
   /** Leaves the ring gracefully. `close()` of the client calls this. Rejects with STOP_FAILED if the thread does not end. */
   async stop(): Promise<void> {
+    this.#thread.ref();
     this.#thread.postMessage({ kind: 'leave' } satisfies ToNode);
     const overdue = await Promise.race([this.ended.then(() => undefined), this.#overdue]);
     if (overdue !== undefined && this.#isRunning) throw overdue;

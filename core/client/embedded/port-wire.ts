@@ -14,8 +14,9 @@ const POLL_MESSAGES = 1000;
 export const nodeHasStopped = (): CsError => new CsError('ERR_LIBRARY', 'the embedded node has stopped');
 
 /** Connects to a service of the node on this thread. Rejects with a CsError as a connection to a daemon does. */
-export function connectToThread(thread: Worker, service: string): Promise<ServiceConnection> {
+export function connectToThread(thread: Worker, service: string, open?: Set<MessagePort>): Promise<ServiceConnection> {
   const { port1, port2: port } = new MessageChannel();
+  open?.add(port1.once('close', () => open.delete(port1)));
   const unread = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   thread.postMessage({ kind: 'connect', service, port, unread } satisfies ToNode, [port]);
   return new Promise((resolve, reject) => new PortWire(port1, unread, service, resolve, reject));

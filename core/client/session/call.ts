@@ -17,6 +17,8 @@ export interface CallOptions<R> {
   readonly isUnordered?: boolean | undefined;
   /** @internal It changes nothing, even if it travels as a change. */
   readonly isRead?: boolean | undefined;
+  /** @internal The call is accepted while the session lingers. */
+  readonly outlastsClose?: boolean | undefined;
   /** The call does not keep the process alive. */
   readonly background?: boolean | undefined;
   /** Called when the reply arrives, before any later reply or notice is handled. */

@@ -105,6 +105,10 @@ export class SessionClient {
   private isFlushDue = false;
   private closing: Promise<void> | undefined;
   private isEnded = false;
+  /** Set while the session outlasts the client; see `linger`. */
+  #lingering: { readonly ended: Promise<void>; resolve(): void } | undefined;
+  /** Called when a call has been settled. */
+  #onSettled: (() => void) | undefined;
 
   constructor(
     service: string,
@@ -210,7 +214,7 @@ export class SessionClient {
   /** Calls of one kind are sent in order. Rejects with a ClusterError, or with the signal's reason. */
   call<Q, R>(operation: SessionOperation<Q, R>, request: Q, options: CallOptions<R> = NO_OPTIONS): Promise<R> {
     return new Promise((resolve, reject) => {
-      if (this.isClosed) throw closedError();
+      if (this.isClosed && !(options.outlastsClose && this.#lingering)) throw closedError();
       options.signal?.throwIfAborted();
       const body = operation.request.encode(request);
       const limit = MAX_REQUEST_BYTES[operation.kind];
@@ -265,19 +269,62 @@ export class SessionClient {
 
   /** Ends the session, after the changes that were made before. Other pending calls reject with CLOSED. */
   close(): Promise<void> {
-    if (this.closing !== undefined) return this.closing;
-    const wasAttached = this.isAttached;
+    const lingering = this.#lingering;
+    if (this.closing !== undefined && lingering === undefined) return this.closing;
     const canEnd = this.isAvailable && this.attaching !== 'unused';
-    const ended = canEnd ? this.call(END, {}, { timeoutMs: CLOSE_MS }).catch(() => undefined) : Promise.resolve();
+    const options = { timeoutMs: CLOSE_MS, outlastsClose: true };
+    const ended = canEnd ? this.call(END, {}, options).catch(() => undefined) : Promise.resolve();
+    this.#lingering = undefined;
+    lingering?.resolve();
+    return this.#closeAfter(ended, () => this.end());
+  }
+
+  /**
+   * @internal Closes the client as `close` does, but keeps its attachment, and so its locks, until `close` is called or the attachment
+   * ends otherwise. Only for an attached client.
+   */
+  linger(): Promise<void> {
+    if (this.closing !== undefined) return this.closing;
+    let resolve!: () => void;
+    this.#lingering = { ended: new Promise((done) => (resolve = done)), resolve };
+    const changes = [...this.pending.calls].filter(({ operation }) => operation.kind === 'change');
+    const answered = new Promise<void>((done) => {
+      const limit = this.clock.timer(done);
+      limit.start(CLOSE_MS);
+      this.#onSettled = () => {
+        while (changes.at(-1)?.isSettled) changes.pop();
+        if (changes.length > 0) return;
+        limit.stop();
+        done();
+      };
+      this.#onSettled();
+    });
+    return this.#closeAfter(answered, () => {
+      // The session must not take a job or keep a lock because its withdrawal was dropped.
+      for (const call of changes.splice(0))
+        if (!call.options.perAttachment && !call.options.background) call.giveUp('CLOSED', 'the client was closed');
+      if (this.#lingering) this.bindings.lingers?.(() => void this.close().catch(() => undefined));
+    });
+  }
+
+  /** @internal Resolves when the session no longer lingers. */
+  async lingered(): Promise<void> {
+    await this.#lingering?.ended;
+  }
+
+  #closeAfter(changes: Promise<unknown>, finish: () => void | Promise<void>): Promise<void> {
+    const [wasAttached, wasClosed] = [this.isAttached, this.isClosed];
     const others = Array.from(this.#others.values(), (other) => other.close());
-    this.closing = Promise.all([ended, ...others]).then(() => this.end());
+    const closing = (this.closing = Promise.all([changes, ...others]).then(finish));
     for (const call of this.pending.calls) {
+      const isChange = call.operation.kind === 'change';
+      if (isChange && this.#lingering) continue;
       if (call.options.perAttachment === true) call.fail(closedError());
-      else if (call.operation.kind !== 'change') call.giveUp('CLOSED', 'the client was closed');
+      else if (!isChange) call.giveUp('CLOSED', 'the client was closed');
     }
     if (wasAttached) this.emit('detached', 'the client was closed');
-    this.emit('closed');
-    return this.closing;
+    if (!wasClosed) this.emit('closed');
+    return closing;
   }
 
   private async end(): Promise<void> {
@@ -313,6 +360,7 @@ export class SessionClient {
       this.flushSoon();
     }
     if (call.options.background !== true) this.wait(-1);
+    this.#onSettled?.();
   };
 
   private wait(more: 1 | -1): void {
@@ -500,6 +548,7 @@ export class SessionClient {
     if (this.attaching === 'unused') return;
     const wasAttached = this.isAttached;
     this.attaching = 'wanted';
+    if (this.#lingering) this.close().catch(() => undefined);
     if (!wasAttached) return;
     for (const call of this.pending.calls) {
       if (call.options.perAttachment === true) call.fail(new ClusterError('DETACHED', reason));

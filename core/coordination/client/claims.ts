@@ -24,8 +24,6 @@ export class Claim {
   id = 0;
   token = 0;
   isHeld = false;
-  /** The program is certain to release a lock that it has from `lock`, so `close` waits for that. */
-  isScoped = false;
   /** The cluster has answered the request, so only another holder can be in the way. */
   isAnswered = false;
   /** Why the lock was lost. */
@@ -50,6 +48,8 @@ export class Claims {
   /** Granted by the cluster, and waiting for a fresh lease. */
   private readonly granted = new Set<Claim>();
   private readonly held = new Set<Claim>();
+  /** Held when the client was closed, and not released yet. */
+  private readonly kept = new Set<Claim>();
   private readonly lease: HolderLease;
   private lastId = 0;
 
@@ -103,8 +103,10 @@ export class Claims {
 
   /** Resolves when the cluster has released the lock, or cannot be reached. The release is then still sent, or the lock is lost. */
   async release(claim: Claim): Promise<void> {
-    if (!this.all.has(claim)) return;
-    const released = this.end(claim, claim.loss !== undefined);
+    const isKept = this.kept.delete(claim);
+    if (isKept && this.kept.size === 0) return this.link.close().catch(() => undefined);
+    if (!isKept && !this.all.has(claim)) return;
+    const released = isKept ? this.sendRelease(claim, false) : this.end(claim, claim.loss !== undefined);
     claim.controller.abort(RELEASED);
     let timer: Timer | undefined;
     await new Promise<void>((resolve) => {
@@ -120,8 +122,26 @@ export class Claims {
       if (claim.request.call !== call) continue;
       if (!claim.isHeld) this.fail(claim, closedError());
       else if (call !== 'lock') claim.controller.abort((claim.loss = lossOf(claim, 'the client was closed')));
-      else if (claim.isScoped) claim.controller.abort(closedError());
+      else claim.controller.abort(closedError());
     }
+  }
+
+  /**
+   * The client is about to be closed. Nothing tells when the work under a lock from `lock` ends, so the session must keep those locks
+   * until their release. Returns whether there are any, and then gives up all others.
+   */
+  keep(): boolean {
+    const kept = [...this.held].filter(({ request }) => request.call === 'lock');
+    // A listener of a signal may call `close` again.
+    if (kept.length === 0) return this.kept.size > 0;
+    for (const claim of kept) {
+      this.forget(claim);
+      this.kept.add(claim);
+    }
+    for (const claim of [...this.held]) this.lose(claim, 'the client was closed');
+    for (const claim of [...this.all]) this.fail(claim, closedError());
+    for (const { controller } of kept) controller.abort(closedError());
+    return true;
   }
 
   /** Sends the requests and starts the holders that have waited for the lease. */
@@ -207,12 +227,20 @@ export class Claims {
 
   /** Forgets the claim. The caller must abort its signal before it returns, because the release is sent right afterwards. */
   private async end(claim: Claim, lost: boolean): Promise<void> {
+    this.forget(claim);
+    // Without an attachment the request is still in this process.
+    if (this.sent.delete(claim.id) && this.link.isAttached) await this.sendRelease(claim, lost);
+  }
+
+  private forget(claim: Claim): void {
     for (const set of [this.all, this.unsent, this.granted, this.held]) set.delete(claim);
     for (const cleanup of claim.cleanups) cleanup();
     if (this.held.size + this.granted.size === 0) this.lease.stop();
-    // Without an attachment the request is still in this process.
-    if (!this.sent.delete(claim.id) || !this.link.isAttached) return;
-    await this.link.call(LockOperations.release, { id: claim.id, lost }, UNTIL_DETACHED).catch(() => undefined);
+  }
+
+  private async sendRelease({ id }: Claim, lost: boolean): Promise<void> {
+    const options = { ...UNTIL_DETACHED, outlastsClose: true };
+    await this.link.call(LockOperations.release, { id, lost }, options).catch(() => undefined);
   }
 }
 

@@ -49,7 +49,7 @@ export interface ClusterEmitter {
 }
 
 export interface CloseOptions {
-  /** The longest wait for jobs, leaders and the work of `withLock`. They then pass on, although they may still run. Default: no limit. */
+  /** The longest wait for jobs, leaders and the holders of locks. They then pass on, although they may still run. Default: no limit. */
   readonly graceMs?: number | undefined;
 }
 
@@ -93,7 +93,7 @@ export class Cluster extends Emitter implements AsyncDisposable {
 
   /** Whether the client has its daemon, and the node can serve. */
   get available(): boolean {
-    return this.#link.isAvailable;
+    return this.#link.isAvailable && !this.#link.isClosed;
   }
 
   /** The id of the node on which the program runs. */
@@ -177,7 +177,8 @@ export class Cluster extends Emitter implements AsyncDisposable {
 
   /**
    * Stops taking jobs, aborts the signals of leaders, and waits for the work in progress. Then it releases everything that the client
-   * holds, ends its watches, and disconnects. It does not wait for work that awaits this call. Closing twice is harmless.
+   * holds, ends its watches, and disconnects. It does not wait for work that awaits this call. A lock from `lock` stays held until
+   * its release or the end of the process. Closing twice is harmless.
    */
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- the second signature fits a listener of any event
   close(options: CloseOptions | undefined): Promise<void>;

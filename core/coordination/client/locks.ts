@@ -82,6 +82,7 @@ export class Locks {
     private readonly shutdown: Shutdown,
   ) {
     this.claims = new Claims(link);
+    shutdown.keepLocks = () => this.claims.keep();
     shutdown.onPhase(() => {
       if (shutdown.phase === 'jobs') return this.claims.interrupt('lead');
       this.claims.interrupt('withLock');
@@ -94,12 +95,11 @@ export class Locks {
     let end: (() => void) | undefined;
     const release = (): Promise<void> => this.claims.release(claim).finally(() => end?.());
     const enterScope = (): typeof release => {
-      claim.isScoped = true;
       // The function with the declaration is the second caller if a compiler has replaced that with a helper.
       if (!claim.controller.signal.aborted) end ??= this.shutdown.begin('holder', ...callersOf(enterScope, 3).slice(1));
       return release;
     };
-    // `await using` reads this at its declaration. Without that, the program may leave the release to `close`. The property is not
+    // `await using` reads this at its declaration. Without that, the program may never release the lock. The property is not
     // enumerable, because a spread would read it too.
     const get = (): typeof release => enterScope();
     return Object.defineProperty({ ...holdOf(claim), release }, Symbol.asyncDispose, { get }) as Lock;

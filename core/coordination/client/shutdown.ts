@@ -18,6 +18,8 @@ export type ShutdownPhase = 'open' | 'jobs' | 'holders';
 /** Closes a client after the work that the program has in progress. */
 export class Shutdown {
   phase: ShutdownPhase = 'open';
+  /** See `Claims.keep`. */
+  keepLocks = (): boolean => false;
   private readonly tasks = new Set<Task>();
   /** The functions that await `close`. Their tasks cannot end before it. */
   private readonly blocked: string[] = [];
@@ -68,21 +70,34 @@ export class Shutdown {
   async close(timeoutMs: number): Promise<void> {
     const { link } = this;
     if (!this.hasBegun) this.enter('jobs');
-    if (link.isClosed || timeoutMs === 0 || this.tasks.size === 0) return link.close();
-    const pastLoop = new Set(this.pastLoop);
+    if (timeoutMs === 0) return link.close();
     const release = link.keepAlive();
-    const closed = new Promise((resolve) => link.on('closed', resolve));
     const limit = link.clock.timer(() => void link.close());
     if (timeoutMs < Infinity) limit.start(timeoutMs);
+    if (this.tasks.size === 0) this.finish();
+    if (!link.isClosed) await this.finishAfterTasks();
+    if (timeoutMs < Infinity) await link.lingered();
+    limit.stop();
+    // The client is closed, so this call only waits.
+    return link.linger().finally(release);
+  }
+
+  private async finishAfterTasks(): Promise<void> {
+    const { link } = this;
+    const pastLoop = new Set(this.pastLoop);
+    const closed = new Promise((resolve) => link.on('closed', resolve));
     this.advance();
     // In a later turn the stack has only the functions that await this call.
     await new Promise<void>((resolve) => link.clock.timer(resolve).start(0));
     this.blocked.push(...callersOf(callersOf).filter((caller) => !pastLoop.has(caller)));
     this.advance();
     await closed;
-    limit.stop();
-    release();
-    return link.close();
+  }
+
+  /** The callers of `close` get the result. */
+  private finish(): void {
+    const { link } = this;
+    if (!link.isClosed) (this.keepLocks() ? link.linger() : link.close()).catch(() => undefined);
   }
 
   private enter(phase: ShutdownPhase): void {
@@ -101,7 +116,7 @@ export class Shutdown {
   private advance(): void {
     if (this.waitsFor('job')) return;
     if (this.phase === 'jobs') this.enter('holders');
-    if (!this.waitsFor('holder')) void this.link.close();
+    if (!this.waitsFor('holder')) this.finish();
   }
 
   private waitsFor(kind: Task['kind']): boolean {

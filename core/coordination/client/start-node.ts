@@ -22,6 +22,7 @@ export async function startNode(options: EmbeddedOptions = {}): Promise<Embedded
     keepAlive: () => undefined,
     block: node.block,
     afterMicrotasks: process.nextTick,
+    lingers: (end) => node.whenIdle(end),
     closed: () => node.stop(),
   });
   // An earlier `close` may have failed, and its caller knows that.
