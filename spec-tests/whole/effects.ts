@@ -34,6 +34,8 @@ export class Effects {
     const text = `n${nodeId} runs effect ${number}`;
     world.note(text);
     this.noteFaults();
+    // The other half of a pair may learn a moment later that this one has gone on without it.
+    if (last !== undefined && !world.host(nodeId).ring.includes(last.host)) this.hostFailed(last.host);
     if (last?.mayRepeat === false) world.observer.violate(Property.EFFECT_ONCE, `${text} after n${last.host.id}`);
     if (last !== undefined && last.id !== id) world.observer.violate(Property.EFFECT_ONCE, `${text} with another id`);
     const throws = attempt === 1 && number % THROWS_EVERY === 0;
