@@ -11,6 +11,10 @@ const HISTORIES = {
     'remove 1 694, heal 3 56, hang 3 23, loss 2 14793, loss 2 238, start 1 6, kill 1 1129, deploy 3 346, cut 3 1343',
   'a victim boots and votes while the agent that switched it off still runs':
     'cman_pair 2 reboot rgmanager 5000 146 whole file=cman: hang 1 13661, start 1 2457, split 2 592, stop 2 20000',
+  'programs start on new nodes without a nodelist, each of which forms a ring of its own first':
+    'no_provider 2 none amf 20 1 whole file=openais alone: reload 1 5',
+  'an emptied host without a nodelist forms a ring of its own before it joins':
+    'no_provider 2 none amf 20 1 whole file=openais alone: stop 1 3000, kill 2 5, start 1 settle, start 2 5000',
 };
 
 describe('the whole product keeps its promises', () => {

@@ -1,6 +1,7 @@
 import type { SimulatedProcess } from 'chorale/testing';
 import { messageOf } from '../../core/base/errors.js';
 import { acceptLoss } from '../../core/daemon/accept-loss.js';
+import { LISTENING_MS } from '../../core/replication/durable/founding.js';
 import type { QuorumEngine } from '../../core/services/quorum/engine.js';
 import { type MachineCluster, configure } from '../../core/sim/configured/cluster.js';
 import type { SimDaemon } from '../../core/sim/configured/daemon.js';
@@ -25,6 +26,7 @@ const POLL_MS = 250;
 const SERVICE_MS = 120_000;
 const LOSS_MS = 6000;
 const AGENT_MS = 200;
+const LOADING_MS = 2000;
 const NEED_ALL_CHANGES: readonly string[] = [
   Procedures.DURABLE,
   Procedures.MEMORY,
@@ -64,12 +66,6 @@ export class WholeWorld extends World<WholeHost> {
   readonly serving = new ServingRing(this);
   private changedAt = 0;
   private hasAcceptedLoss = false;
-  private hasFormed!: () => void;
-  /** New nodes without a nodelist cannot know of each other, so their programs start when they have met. */
-  readonly programsMayStart = new Promise<void>((resolve) => {
-    this.hasFormed = resolve;
-    if (kindOf(this.setting) !== 'openais') resolve();
-  });
   /** The commands that have not been answered. */
   private readonly commands = new Set<{ readonly name: string }>();
 
@@ -82,7 +78,6 @@ export class WholeWorld extends World<WholeHost> {
     return this.clients.outages.during(async () => {
       for (const host of this.setting.seed % 8 < 4 ? this.hosts : this.hosts.toReversed()) host.start();
       await this.cluster.formed(...this.cluster.nodeIds);
-      this.hasFormed();
       await this.operator.setUp();
       await this.awaitService();
       this.serving.servedWhole();
@@ -136,7 +131,15 @@ export class WholeWorld extends World<WholeHost> {
   }
 
   override givesUp(absent: Host): void {
-    this.hasAcceptedLoss ||= this.host(absent.id).hasGoneOnAlone;
+    const { hasGoneOnAlone, knowsPeerIsOff } = this.host(absent.id);
+    this.hasAcceptedLoss ||= hasGoneOnAlone;
+    if (hasGoneOnAlone && knowsPeerIsOff) this.empty(absent);
+  }
+
+  /** The manual says to empty a host that could serve its own state beside the accepted one. */
+  empty(host: Host): void {
+    perform(this, 'power', host);
+    perform(this, 'wipe', host);
   }
 
   /** Only half of a pair, or a ring with a new disk, may have to wait for a host that is off. */
@@ -151,12 +154,15 @@ export class WholeWorld extends World<WholeHost> {
     this.hasAcceptedLoss ||= hasNewDisk;
     for (const one of absent) {
       this.givesUp(one);
-      // The manual says to empty such a host before it returns, because it could serve its own state beside the accepted one.
-      if (!one.hasGoneOnAlone) continue;
-      perform(this, 'power', one);
-      perform(this, 'wipe', one);
+      if (one.hasGoneOnAlone) this.empty(one);
     }
-    for (const { name, durability } of host.services) if (durability) acceptLoss(host, name).catch(() => undefined);
+    const accept = (): void => {
+      if (this.host(id).daemon !== daemon) return;
+      for (const { name, durability } of host.services) if (durability) acceptLoss(host, name).catch(() => undefined);
+    };
+    accept();
+    // The status names a deployed service only when the service of the deployments serves again.
+    this.host(id).machine.after(LOADING_MS, accept);
   }
 
   override isWaived(property: string): boolean {
@@ -204,6 +210,10 @@ class WholeHost extends Host {
   process: SimDaemon | undefined;
   /** It has last had authority on a ring of its own. */
   hasGoneOnAlone = false;
+  /** It then had a proof that the other half of its pair had stopped, so it can also start alone. */
+  knowsPeerIsOff = false;
+  /** Its disk is new, it has met no other host since, and its file does not say that there are any. */
+  private mayBeginCluster = false;
   private hasSecond = false;
   private isStarting = false;
 
@@ -241,6 +251,8 @@ class WholeHost extends Host {
   override replaceDisk(): void {
     this.world.clients.hostLost(this);
     super.replaceDisk();
+    this.hasGoneOnAlone = false;
+    this.mayBeginCluster = this.world.setting.rule === 'no_provider';
   }
 
   protected startDaemon(): void {
@@ -265,13 +277,26 @@ class WholeHost extends Host {
     });
     const { node } = daemon;
     node.authority.viewFor({ run: (_, listener) => listener(), onEnd: () => undefined }).follow(() => {
-      if (node.authority.mayDecide) this.hasGoneOnAlone = node.members.length === 1;
+      if (!node.authority.mayDecide) return;
+      this.hasGoneOnAlone = node.members.length === 1;
+      this.knowsPeerIsOff = this.world.hosts.some(({ id }) => node.authority.isFenced(id));
     });
-    void this.world.programsMayStart.then(() => (this.daemon === daemon ? clients.begin(this, ended) : undefined));
+    void clients.begin(this, ended);
+    if (this.mayBeginCluster) this.watchJoining(daemon);
     await ended;
     // A daemon can also exit by itself while it waits to stop.
     if (this.daemon !== daemon || (daemon.isStopping && this.process.exit === undefined)) return;
     this.world.daemonExited(this, this.process);
+  }
+
+  /** The manual says to start such a host only within reach of another one, so the operator takes any other start back. */
+  private watchJoining(daemon: Host['daemon']): void {
+    const timer = this.world.clock.timer(() => {
+      if (this.daemon !== daemon) return;
+      if (this.ring.length > 1) this.mayBeginCluster = false;
+      else this.world.empty(this);
+    });
+    timer.start(LISTENING_MS - 1);
   }
 
   /** A host that hangs runs nothing, and must end its copy when it continues. */

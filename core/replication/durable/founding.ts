@@ -6,9 +6,12 @@ import type { LocalCopy } from './local-copy.js';
 import type { Report } from './messages.proto.js';
 import type { Rounds } from './rounds.js';
 
+/** An empty node that knows of no other one waits so long for a running ring. Totem finds one within a few `merge` intervals. */
+export const LISTENING_MS = 2000;
+
 type Objection = Pick<Report, 'awaited' | 'asking'>;
 
-/** Keeps an empty node from founding a cluster while a listed node that takes no part in the round may have a state. */
+/** Keeps an empty node from founding a cluster while a node that takes no part in the round may have a state. */
 export class Founding {
   private readonly known = new Map<number, PeerState>();
   private readonly asked = new Set<number>();
@@ -19,6 +22,8 @@ export class Founding {
   private reporters: { readonly seq: number; readonly nodes: readonly number[] } | undefined;
   /** The last round ended without an epoch, and no other has begun. */
   private isWaiting = false;
+  /** Without a nodelist, this node cannot ask anybody. So it gives a running ring the time to find it. */
+  private isListening = false;
   /** Undefined: this node cannot ask, and takes absent nodes to be down. */
   private readonly peers: PeerStates | undefined;
 
@@ -36,6 +41,10 @@ export class Founding {
 
   start(): void {
     this.peers?.answerWith(() => (this.copy.isLoading ? undefined : hasState(this.copy.report())));
+    const { cluster, clock } = this.copy.context;
+    const { votes, expectedVotes, ownVotes } = cluster!.rules();
+    this.isListening = this.peers !== undefined && votes.size === 0 && expectedVotes <= ownVotes;
+    if (this.isListening) clock.timer(() => this.endListening()).start(LISTENING_MS);
   }
 
   /** Asks the absent nodes. Call it periodically. */
@@ -79,6 +88,11 @@ export class Founding {
     this.review();
   }
 
+  private endListening(): void {
+    this.isListening = false;
+    this.review();
+  }
+
   private review(): void {
     if (this.isWaiting && this.reported !== JSON.stringify(this.objection())) this.outdated();
   }
@@ -88,7 +102,7 @@ export class Founding {
     // Taking a node off the nodelist does not accept the loss of its state.
     const holders = [...this.known.keys()].filter((node) => this.known.get(node) === 'state');
     const awaited = [...new Set([...absent, ...this.outside(holders)])].filter((node) => this.mayHaveState(node));
-    return { awaited, asking: absent.some((node) => !this.known.has(node)) };
+    return { awaited, asking: absent.some((node) => !this.known.has(node)) || (this.isListening && this.mayFound()) };
   }
 
   private mayHaveState(node: number): boolean {
@@ -116,12 +130,15 @@ export class Founding {
 
   /** The given nodes that take no part in the round, if this node is empty and no charter decides. */
   private outside(nodes: readonly number[]): number[] {
-    if (this.isOver || this.peers === undefined || this.copy.isLoading || this.copy.charter) return [];
+    const { nodeId } = this.copy.context;
+    return this.mayFound() ? nodes.filter((node) => node !== nodeId && !this.takesPart(node)) : [];
+  }
+
+  private mayFound(): boolean {
+    if (this.isOver || this.peers === undefined || this.copy.isLoading || this.copy.charter) return false;
     const stored = this.copy.report();
     this.isOver = stored.history !== undefined;
-    if (hasState(stored)) return [];
-    const { nodeId } = this.copy.context;
-    return nodes.filter((node) => node !== nodeId && !this.takesPart(node));
+    return !hasState(stored);
   }
 }
 
@@ -146,7 +163,7 @@ export function foundingDelay(
 ): Availability | undefined {
   if (reports.some(isDamaged) || !reports.some(objects)) return undefined;
   const awaited = [...new Set(reports.flatMap((report) => report.awaited))].sort((a, b) => a - b);
-  if (awaited.length === 0) return recovering('the members are empty, and ask the absent nodes for a state');
+  if (awaited.length === 0) return recovering('the members are empty, and look for a node with a state');
   const cause = awaited.every((node) => ringMembers.includes(node))
     ? 'which may store a state of this service without running it; load the service there'
     : "which ran outside this ring and may have the cluster's state; restart or reload Chorale there with the same nodes and key as here";
