@@ -23,6 +23,7 @@ import { HostedService } from './hosted-service.js';
 import { ModuleOrigin } from './module-origin.js';
 import { OriginWatch, type Origin } from './origins.js';
 import { STOP_PEERS, type StopPeers } from './planned-stop.js';
+import { MissedRings } from './missed-rings.js';
 import type { Plugin, PluginContext, PluginSettings } from './plugin.js';
 import type { RingGate, Router } from './router.js';
 import { StoredPluginMachine } from './plugin-machine.js';
@@ -134,6 +135,7 @@ export function createInstance(
       store: id < DEPLOYMENTS_SERVICE_ID ? store : scopedStore(store, name),
       ...(disk && { disk }),
       snapshotDisk: capabilities['snapshotDisk']?.(user) as ServiceDisk | undefined,
+      missedRings: new MissedRings(store, identity.nodeId, id),
       machine,
       log,
       ring,

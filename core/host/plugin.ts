@@ -15,6 +15,7 @@ import type { ClusterView } from './durability.js';
 import { PluginError } from './errors.js';
 import type { Losses } from './losses.js';
 import type { NodeReferences } from './node-references.js';
+import type { MissedRings } from './missed-rings.js';
 import type { PluginMachine } from './plugin-machine.js';
 import type { PluginMonitoring } from './plugin-monitoring.js';
 import { SERVICE_ID_LIMIT, type RingExtensionName, type ServiceEngine, type ServiceRing } from './service-engine.js';
@@ -56,6 +57,8 @@ export interface PluginContext {
   readonly disk?: ServiceDisk;
   /** @internal The directory for the state of an engine in memory while it is stopped. Missing without the capability of that name. */
   readonly snapshotDisk?: ServiceDisk | undefined;
+  /** @internal Every node gives it, but a context that a test has built may lack it. */
+  readonly missedRings?: MissedRings;
   /** The machine's name, address and wall clock. */
   readonly machine: PluginMachine;
   readonly log: Logger;

@@ -140,12 +140,16 @@ export class Join<S> {
     this.link.multicast({ done: true });
   }
 
-  /** The ring ends. A joiner that lacks a part of the state begins again in the next one. */
-  interrupt(): 'with state' | 'without state' {
+  /**
+   * The ring ends. A joiner that lacks a part of the state abandons its fetch, and begins again in the next one. Only the first call
+   * says so, because the engine may load another state between the transitional configuration and the regular one.
+   */
+  interrupt(): 'abandoned' | 'nothing abandoned' {
     const { context, roles } = this.options;
+    if (this.isClosed) return 'nothing abandoned';
     this.close();
     if (this.isPreparing && context.nodeId === roles.donor) this.proceed();
-    return this.isPreparing ? 'without state' : 'with state';
+    return this.isPreparing ? 'abandoned' : 'nothing abandoned';
   }
 
   close(): void {

@@ -1,17 +1,25 @@
 // @simulation
 import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
-import { B_01_01, SA_TIME_END as END } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END as END, definePlugin } from 'chorale/sdk';
 import { SimulatedCluster, type ConfiguredCluster } from 'chorale/testing';
 import { acceptLoss } from '../../core/daemon/accept-loss.js';
 import type { CkptEngine } from '../../plugins/ckpt/engine.js';
 import { CkptLibrary } from '../../plugins/ckpt/index.js';
 import { LckLibrary, LockMode } from '../../plugins/lck/index.js';
+import { RegisterEngine, RegisterLibrary, SERVICE } from '../sdk/register.js';
 import { initFile } from '../whole/files.js';
 import { A1, RWC, text } from './ckpt/cluster.js';
 import { outcomeName } from './cluster.js';
 
 const AUTOMATIC = { dispatch: 'automatic' } as const;
+const REGISTER = definePlugin({
+  name: 'register',
+  version: '1.0.0',
+  sdk: 1,
+  service: SERVICE,
+  create: (context) => new RegisterEngine(context, true),
+});
 const FENCING = `service {\nname: chorale/fence\n}
 fencing {
   device {\nname: switch\nagent: fence_switch\n}
@@ -26,7 +34,10 @@ describe('two nodes that have restarted out of reach of the third', () => {
   async function boot(more = ''): Promise<void> {
     lines = [];
     const file = initFile(3, 'chorale/ckpt', 'chorale/lck') + more;
-    cluster = await SimulatedCluster.fromConfiguration(file, { log: (line) => lines.push(line) });
+    cluster = await SimulatedCluster.fromConfiguration(file, {
+      log: (line) => lines.push(line),
+      plugins: () => [REGISTER],
+    });
     await cluster.start();
     await cluster.formed(1, 2, 3);
   }
@@ -52,6 +63,11 @@ describe('two nodes that have restarted out of reach of the third', () => {
     open(node)
       .then((one) => one.read([{ sectionId: 's' }]))
       .then(([data]) => text(data), outcomeName);
+  const register = (node: number) => new RegisterLibrary(cluster.program(node)).initialize({}, B_01_01, AUTOMATIC);
+  const get = (node: number): Promise<string> =>
+    register(node)
+      .then((one) => one.get('key'))
+      .catch(outcomeName);
   const status = (node: number): string =>
     (cluster.node(node).host.service('ckpt')!.engine as CkptEngine).quorumConditions.map((one) => one.text).join();
   const accept = (node: number) => cluster.settled(acceptLoss(cluster.node(node).host, 'ckpt'));
@@ -88,28 +104,30 @@ describe('two nodes that have restarted out of reach of the third', () => {
     expect(await cluster.settled(read(3))).to.equal('new');
   });
 
-  it('go on when it is fenced', async () => {
+  it('go on when it is fenced only in a plugin that stores no snapshot', async () => {
     cluster.close();
     await boot(FENCING);
-    await create(1, 'lost');
+    await create(1, 'may be stored');
+    await cluster.settled(register(1).then((one) => one.put('key', 'lost')));
     await restart();
-    const reading = read(1);
-    await expectWait(reading);
+    const [reading, getting] = [read(1), get(1)];
+    await expectWait(getting);
     for (const node of [1, 2])
       cluster.machine(node).install('fence_switch', (agent) => {
         cluster.powerOff(3);
         agent.exit(0);
       });
-    expect(await cluster.settled(reading)).to.equal('NOT_EXIST');
+    expect(await cluster.settled(getting)).to.equal('NOT_EXIST');
     expect(lines.join('\n')).to.include('without the last changes of node 3, because it is fenced');
+    await expectWait(reading);
   });
 
-  it('go on when an operator tells one of them that it is off', async () => {
-    await create(1, 'lost');
+  it('go on in such a plugin when an operator tells one of them that it is off', async () => {
+    await cluster.settled(register(1).then((one) => one.put('key', 'lost')));
     await restart();
     cluster.powerOff(3);
     expect(cluster.node(1).authority.acknowledge(3)).to.equal(undefined);
-    for (const node of [2, 1]) expect(await cluster.settled(read(node))).to.equal('NOT_EXIST');
+    for (const node of [2, 1]) expect(await cluster.settled(get(node))).to.equal('NOT_EXIST');
   });
 
   it('go on waiting after another restart', async () => {

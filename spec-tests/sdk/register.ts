@@ -48,8 +48,8 @@ export class RegisterEngine extends ReplicatedEngine<State> {
   private readonly waiting: (ReplyTo & { key: string })[] = [];
   activations: Activation[] = [];
 
-  constructor(context: PluginContext) {
-    super(context, { ...SERVICE, requireQuorum: false, safe: false }, { entries: new Map() });
+  constructor(context: PluginContext, requireQuorum = false) {
+    super(context, { ...SERVICE, requireQuorum, safe: false }, { entries: new Map() });
     this.serve(Operations.put, ({ key, value, held, ttl }, { owner, sequence }) => {
       const old = this.state.entries.get(key);
       if (old !== undefined && old.owner !== '' && old.owner !== owner) {

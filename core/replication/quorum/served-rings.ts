@@ -1,5 +1,6 @@
 import { hasMostVotes } from '../../host/authority/fixed-majority.js';
 import type { Hello, ServedRing } from '../messages.proto.js';
+import { UNKNOWN_RING_SEQ } from './witnessed-ring.js';
 
 type Hellos = ReadonlyMap<number, Hello>;
 
@@ -13,8 +14,6 @@ export interface LostRing {
   readonly seq: number;
   /** The nodes that may have a later state, and are absent or do not run the service. Their clients may still hold locks. */
   readonly absent: readonly number[];
-  /** A member has stopped as planned, so the absent ones may have too, and stored the state. */
-  readonly mayBeStored: boolean;
   /** Its state had something to keep, or a member's older state has something that it has deleted. */
   readonly hasData: boolean;
   /** An operator has accepted the loss of its changes. */
@@ -58,13 +57,12 @@ export function lostRingOf(
   const absent = [...new Set([last, ...unknown].flatMap((ring) => ring.members))].filter(
     (node) => !hellos.has(node) && !last.left.includes(node),
   );
-  if (hasState && absent.length === 0) return undefined;
   const { seq } = witnessed;
+  if (absent.length === 0 && (hasState || seq === UNKNOWN_RING_SEQ)) return undefined;
   const hadData = (ring: ServedRing): boolean => ring.members.length > 0 && ring.isDispensable !== true;
   return {
     seq,
     absent,
-    mayBeStored: records.some(({ hasStopped }) => hasStopped === true),
     hasData:
       [...records.filter((ring) => ring.seq === seq), ...unknown].some(hadData) ||
       (stored?.seq ?? -1) >= seq ||

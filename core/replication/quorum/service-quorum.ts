@@ -28,6 +28,8 @@ export interface Snapshots {
 }
 
 export interface ServiceQuorumListener {
+  /** The last holders store the state at a planned stop. */
+  readonly isStored: boolean;
   snapshots(): Snapshots | undefined;
   /** The state may have changed since the engine started empty. */
   isTouched(): boolean;
@@ -288,9 +290,10 @@ export class ServiceQuorum {
     if (ring?.lost?.hasData !== true || ring.lost.isAccepted || ring.hasServed) return [];
     const { votes } = this;
     const isListed = (node: number): boolean => votes.size === 0 || votes.has(node);
-    // Fencing does not erase a disk.
-    const { absent, mayBeStored } = ring.lost;
-    return absent.filter((node) => isListed(node) && (mayBeStored || !this.authority.isFenced(node)));
+    // Fencing does not erase a disk, and no member can know whether an absent node has stopped as planned.
+    return ring.lost.absent.filter(
+      (node) => isListed(node) && (this.listener.isStored || !this.authority.isFenced(node)),
+    );
   }
 
   private check(): void {

@@ -2,6 +2,9 @@ import { messageOf } from '../../base/errors.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { ServedRing } from '../messages.proto.js';
 
+/** The number in a record that knows of no ring, but cannot rule one out. Totem's numbers are higher. */
+export const UNKNOWN_RING_SEQ = 1;
+
 const NO_RING: ServedRing = { seq: 0, members: [], runs: [], left: [] };
 
 /**
@@ -10,11 +13,12 @@ const NO_RING: ServedRing = { seq: 0, members: [], runs: [], left: [] };
  */
 export class WitnessedRing {
   private ring: ServedRing | undefined;
-  private ending: Pick<ServedRing, 'hasStopped' | 'hasUnloaded'> | undefined;
+  private ending: Pick<ServedRing, 'hasUnloaded'> | undefined;
   private readonly key: string;
   /** An empty value says that a stop could not write the record. That takes no block of a full disk. */
   private readonly failureKey: string;
   private hasFailure = false;
+  private hasMissedRings = false;
 
   constructor(private readonly context: PluginContext) {
     this.key = `node${context.nodeId}.served`;
@@ -38,7 +42,7 @@ export class WitnessedRing {
   }
 
   beginStop(isUnload: boolean): void {
-    this.ending = { hasStopped: true, ...(isUnload && { hasUnloaded: true }) };
+    this.ending = isUnload ? { hasUnloaded: true } : {};
     if (this.value.members.length > 0) this.save(this.value);
   }
 
@@ -61,6 +65,8 @@ export class WitnessedRing {
     this.context.store.save(this.key, ServedRing.encode(this.ring));
     // The store writes in order, and the record itself now says whether it is complete.
     if (this.ending === undefined) this.noteFailure(false);
+    if (this.hasMissedRings) this.context.missedRings?.clear();
+    this.hasMissedRings = false;
   }
 
   private noteFailure(hasFailure: boolean): void {
@@ -69,20 +75,25 @@ export class WitnessedRing {
   }
 
   private load(): ServedRing {
-    const { store, log, cluster } = this.context;
+    const { store, log, cluster, missedRings } = this.context;
     const voters = (): number[] => [...(cluster?.rules().votes.keys() ?? [])];
     try {
       const bytes = store.load(this.key);
       const ring = bytes === undefined ? NO_RING : ServedRing.decode(bytes);
       this.hasFailure = store.load(this.failureKey)?.length === 0;
-      if (!this.hasFailure) return ring;
-      return { ...NO_RING, seq: Math.max(1, ring.seq), members: voters(), hasStopped: true, isIncomplete: true };
+      const runners = missedRings?.nodes ?? [];
+      this.hasMissedRings = runners.length > 0;
+      if (!this.hasFailure && !this.hasMissedRings) return ring;
+      const known = this.hasFailure ? { members: voters(), runs: [] } : ring;
+      const members = [...new Set([...known.members, ...runners])];
+      return { ...NO_RING, seq: Math.max(UNKNOWN_RING_SEQ, ring.seq), members, runs: known.runs, isIncomplete: true };
     } catch (error) {
       log.log(
         'warning',
         `The state file ${this.key} is unreadable, so any node may have the state: ${messageOf(error)}`,
       );
-      return { ...NO_RING, seq: 1, members: voters(), isIncomplete: true };
+      this.hasMissedRings = true;
+      return { ...NO_RING, seq: UNKNOWN_RING_SEQ, members: voters(), isIncomplete: true };
     }
   }
 }

@@ -26,6 +26,28 @@ async function readAfter(cluster: StoppingCluster, node: number, release: () => 
 }
 
 describe('a checkpoint', () => {
+  it('comes from a snapshot whose node was fetching an older state when it loaded that', async () => {
+    using cluster = await written([1, 2, 3]);
+    await cluster.on(1, (programs) => programs.writeLarge('L'));
+    cluster.simulated.partition([1, 2], [3]);
+    await cluster.simulated.formed(1, 2);
+    await write(cluster, 1, 'new');
+    await cluster.stop(1, 2);
+    cluster.simulated.partition();
+    await cluster.start(1);
+    expect(await read(cluster, 3)).to.equal('new');
+  });
+
+  it('comes from the snapshot of a node that was declared fenced after the others had crashed', async () => {
+    using cluster = await written([1, 2, 3]);
+    await cluster.simulated.run(1000);
+    for (const node of [2, 3]) cluster.simulated.powerOff(node);
+    await cluster.stop(1);
+    await cluster.start(2, 3);
+    expect(cluster.simulated.node(2).authority.acknowledge(1)).to.equal(undefined);
+    expect(await readAfter(cluster, 2, () => cluster.start(1))).to.equal('old');
+  });
+
   describe('on two nodes of five', () => {
     it('is not served from a snapshot while the other node may have gone on', async () => {
       using cluster = await written([4, 5], 5);
@@ -55,6 +77,18 @@ describe('a checkpoint', () => {
       cluster.simulated.partition([1, 2, 3, 4], [5]);
       await cluster.simulated.formed(1, 2, 3, 4);
       expect(await readAfter(cluster, 4, () => cluster.simulated.partition())).to.equal('new');
+    });
+
+    it('is awaited by the other nodes when they load the service later', async () => {
+      using cluster = await written([4, 5], 5);
+      await cluster.stop(4, 5);
+      for (const node of [1, 2, 3]) await cluster.reload(node, true);
+      await cluster.stop(1, 2, 3);
+      await cluster.start(1, 2, 3);
+      expect(await readAfter(cluster, 1, () => cluster.start(4, 5))).to.equal('old');
+      await cluster.stop(1, 2, 3, 4, 5);
+      await cluster.start(1, 2, 3);
+      expect(await read(cluster, 1)).to.equal('old');
     });
 
     for (const end of ['crashed', 'unloaded the service']) {
