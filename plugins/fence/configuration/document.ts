@@ -107,7 +107,7 @@ function settingsOf(attributes: Readonly<Record<string, string>>, report: Report
     skipUndefined: flag('skip_undefined'),
     postJoinDelayMs: postJoinDelayMs ?? 6000,
     startupWaitMs: delay('startup_wait', postJoinDelayMs ?? 75_000),
-    quorumLossDelayMs: time('quorum_loss_delay', 10_000),
+    quorumLossDelayMs: read<number | undefined>('quorum_loss_delay', undefined, 'a number of seconds', millisecondsOf),
     postFailDelayMs: delay('post_fail_delay', undefined),
     twoNodeDelayMs: time('two_node_delay', 5000),
     retryMs: Math.max(MIN_RETRY_MS, time('override_time', 3000)),

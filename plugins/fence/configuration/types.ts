@@ -41,8 +41,8 @@ export interface FenceSettings {
   readonly postFailDelayMs: number | undefined;
   /** The wait for absent nodes after a graceful stop of the cluster. */
   readonly startupWaitMs: number;
-  /** The time for which an application outlasts a loss of quorum. */
-  readonly quorumLossDelayMs: number;
+  /** The time for which an application outlasts a loss of quorum. Undefined if it is not written. */
+  readonly quorumLossDelayMs: number | undefined;
   /** In a cluster of two, the time between the commands of the two nodes; see `Race`. */
   readonly twoNodeDelayMs: number;
   /** The pause after a failed attempt (`override_time`). */

@@ -1,6 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
+import { device, methods } from '../../fence/cluster.js';
 import { FencedAgents } from './fenced-agents.js';
 
 const stack = (names: string[], fenceOnStopFailure = true): object => ({
@@ -93,6 +94,21 @@ describe('AMF: a fenced application at a loss of quorum', () => {
     await agents.run(20_000);
     expect(running()).to.deep.equal(['db', 'disk', 'web']);
   });
+
+  for (const [how, daemon, left] of [
+    ['is killed at once on a node with a fabric device', {}, []],
+    ['gets a written delay with a fabric device too', { quorum_loss_delay: '10' }, ['db', 'disk', 'web']],
+  ] as const) {
+    it(how, async () => {
+      const lines = (id: number) => [device('fabric', { port: `${id}` })];
+      agents.world.reload({ daemon, fence: (id) => [methods(lines(id)), ['unfence', {}, lines(id)]] });
+      await agents.run(1000);
+      expect(running()).to.deep.equal(ALL);
+      await cutAll();
+      await agents.run(300);
+      expect(running()).to.deep.equal(left);
+    });
+  }
 
   it('is killed at once with clean_start', async () => {
     agents.world.reload({ daemon: { clean_start: '1' } });
