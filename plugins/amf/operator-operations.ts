@@ -34,6 +34,12 @@ const STORED: readonly number[] = [
   ...[AdminOperation.LOCK_INSTANTIATION, AdminOperation.UNLOCK_INSTANTIATION],
 ];
 
+/** Whether a request changes the stored definition. */
+export function changesDefinition(id: number, request: unknown): boolean {
+  if (id === Operations.administer.id) return STORED.includes((request as { operation: number }).operation);
+  return id === Operations.configure.id || id === Operations.freeze.id;
+}
+
 interface Dependencies {
   readonly context: PluginContext;
   readonly turns: Turns;

@@ -80,7 +80,8 @@ export class Permission implements QuorumView {
     return Object.create(this.context, { quorum: { value: this } }) as PluginContext;
   }
 
-  private get isWaived(): boolean {
+  /** `require_quorum: no` is written. */
+  get isWaived(): boolean {
     return this.context.configuration?.get(REQUIRE_QUORUM) === 'no';
   }
 }

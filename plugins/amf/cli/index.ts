@@ -209,7 +209,7 @@ async function noteOfLoad(amf: OpenAmf, text: string, file: string): Promise<Cha
   }
 }
 
-/** The configuration in use, or the reason why it is unknown. A load must be possible without quorum, and with a failed store. */
+/** The configuration in use, or the reason why it is unknown. A first load must be possible without quorum, and any with a failed store. */
 async function editableOf(amf: OpenAmf): Promise<Editable | SaError> {
   try {
     return await retried(() => amf.perform(Operations.editable, {}), STORE_MS);

@@ -76,13 +76,16 @@ describe("AMF's stored configuration beside other engines", function () {
     await runs('blog', 'wiki');
   });
 
-  it('works in memory where Corosync has the majority, and begins with its file again', async () => {
+  it('runs its file where Corosync has the majority, and refuses changes', async () => {
     const daemons = lab.start('chorale', 'corosync', 'corosync');
     await runs('shop');
-    expect(await change(daemons[0]!, 'load', fileOf('larger.json', 'shop', 'blog'))).to.include(NOT_STORED);
-    await runs('shop', 'blog');
-    expect(await change(daemons[0]!, 'add', 'wiki', DUMMY, `state=${lab.file('wiki')}`)).to.include(NOT_STORED);
-    await runs('shop', 'blog', 'wiki');
+    for (const words of [
+      ['load', fileOf('larger.json', 'shop', 'blog')],
+      ['add', 'wiki', DUMMY, `state=${lab.file('wiki')}`],
+    ]) {
+      const { code, stderr } = await amf(daemons[0]!, ...words);
+      expect([code === 0, stderr.includes('cannot be stored')], stderr).to.deep.equal([false, true]);
+    }
     await cutPower(daemons);
     await runs('shop');
   });
