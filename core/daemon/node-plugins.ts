@@ -293,7 +293,22 @@ export class NodePlugins {
       if (known.length > 0 || absent.length === 0 || isKept || !mayHaveLosses(hosted)) return known;
       return `${absent.join(', ')} is down, and may have work or data of service ${service}`;
     });
-    return abridged(losses);
+    return abridged([...losses, ...this.lossesOfLeftOut(next)]);
+  }
+
+  /**
+   * A service that was left out cannot answer, and its stored data would be out of reach without its section. Its name is unknown
+   * too, so each new section counts as the repair of one.
+   */
+  private lossesOfLeftOut(next: ClusterConfig): string[] {
+    const lacks = ({ services }: ClusterConfig, { specifier }: ServiceConfig): boolean =>
+      !services.some((other) => other.specifier === specifier);
+    const dropped = this.leftOut.filter(({ section }) => !section.isImplied && lacks(next, section));
+    const added = next.services.filter((section) => !section.isImplied && lacks(this.daemon.config, section));
+    if (dropped.length <= added.length) return [];
+    return dropped.map(
+      ({ section }) => `service "${section.name}" could not be loaded, so its work and data are unknown`,
+    );
   }
 
   /** Computes the changes for the next configuration without applying them. Rejects if any would fail. */

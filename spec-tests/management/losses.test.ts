@@ -328,6 +328,18 @@ describe('management: a change that would stop work or discard data', () => {
       await rejects(push(listed.replace(version, version.exec(fileOf(1))![0])), /the backup would stop/);
     });
 
+    it('keeps one that the node has started without, unless the file may be its repair', async () => {
+      await formWith(withLosses('() => []'));
+      const daemon = cluster.daemon(1);
+      await unload(1, 'own');
+      const section = daemon.config.services.find(({ name }) => name === './own.mjs')!;
+      daemon.get(pluginsPart).plugins.startsWithout([{ section, cause: 'a test' }]);
+      await rejects(push(without('./own.mjs')), /service ".\/own.mjs" could not be loaded, so its work and data/);
+      copyFileSync(join(directory, 'own.mjs'), join(directory, 'copy.mjs'));
+      await push(fileOf(1).replace('./own.mjs', './copy.mjs'));
+      expect(has('own')).to.deep.equal([true]);
+    });
+
     it('takes no answer for a no', async () => {
       await formWith(withLosses('() => undefined'));
       await rejects(push(without('./own.mjs')), /service own cannot tell what would end/);
