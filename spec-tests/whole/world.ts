@@ -277,6 +277,8 @@ class WholeHost extends Host {
     });
     const { node } = daemon;
     node.authority.viewFor({ run: (_, listener) => listener(), onEnd: () => undefined }).follow(() => {
+      // Without a provider, only the authority reports such a loss.
+      clients.effects.noteFaults();
       if (!node.authority.mayDecide) return;
       this.hasGoneOnAlone = node.members.length === 1;
       this.knowsPeerIsOff = this.world.hosts.some(({ id }) => node.authority.isFenced(id));
