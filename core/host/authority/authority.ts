@@ -2,6 +2,8 @@ import type { PluginContext, QuorumView } from '../plugin.js';
 
 /** @internal The service that stores the voters on a node without the coordination service. */
 export const VOTER_RECORD = 'authority';
+/** @internal The services that can store the voters. */
+export const VOTER_SERVICES: readonly string[] = ['coordination', VOTER_RECORD];
 
 /**
  * Whether this node may act. The rule: **its ring has a majority of the voters, or half of them and proof that the other half does not

@@ -1,6 +1,7 @@
 import { nodeList } from '../../base/node-list.js';
 import type { PeerState, PeerStates } from '../../base/peer-states.js';
 import { SERVICE_IDS, SHARED_SERVICE_ID } from '../../base/service-table.js';
+import { VOTER_SERVICES, authorityOf } from '../../host/authority/authority.js';
 import { recovering, unavailable, type Availability } from './availability.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Report } from './messages.proto.js';
@@ -22,8 +23,8 @@ export class Founding {
   private reporters: { readonly seq: number; readonly nodes: readonly number[] } | undefined;
   /** The last round ended without an epoch, and no other has begun. */
   private isWaiting = false;
-  /** Without a nodelist, this node cannot ask anybody. So it gives a running ring the time to find it. */
-  private isListening = false;
+  /** Without a nodelist there is nobody to ask, and any ring is a majority. This then says whether another ring may be the cluster. */
+  private mayMissCluster = (): boolean => false;
   /** Undefined: this node cannot ask, and takes absent nodes to be down. */
   private readonly peers: PeerStates | undefined;
 
@@ -41,10 +42,10 @@ export class Founding {
 
   start(): void {
     this.peers?.answerWith(() => (this.copy.isLoading ? undefined : hasState(this.copy.report())));
-    const { cluster, clock } = this.copy.context;
-    const { votes, expectedVotes, ownVotes } = cluster!.rules();
-    this.isListening = this.peers !== undefined && votes.size === 0 && expectedVotes <= ownVotes;
-    if (this.isListening) clock.timer(() => this.endListening()).start(LISTENING_MS);
+    const { votes, expectedVotes, ownVotes } = this.copy.context.cluster!.rules();
+    if (this.peers === undefined || votes.size > 0 || expectedVotes > ownVotes) return;
+    if (VOTER_SERVICES.includes(this.copy.service.name)) this.listen();
+    else this.followAuthority();
   }
 
   /** Asks the absent nodes. Call it periodically. */
@@ -88,9 +89,20 @@ export class Founding {
     this.review();
   }
 
-  private endListening(): void {
-    this.isListening = false;
-    this.review();
+  private listen(): void {
+    this.mayMissCluster = () => true;
+    const timer = this.copy.context.clock.timer(() => {
+      this.mayMissCluster = () => false;
+      this.review();
+    });
+    timer.start(LISTENING_MS);
+  }
+
+  /** The stored voters tell a new service that the cluster has other nodes. */
+  private followAuthority(): void {
+    const authority = authorityOf(this.copy.context);
+    this.mayMissCluster = () => !authority.mayDecide;
+    authority.follow(() => this.review());
   }
 
   private review(): void {
@@ -102,7 +114,10 @@ export class Founding {
     // Taking a node off the nodelist does not accept the loss of its state.
     const holders = [...this.known.keys()].filter((node) => this.known.get(node) === 'state');
     const awaited = [...new Set([...absent, ...this.outside(holders)])].filter((node) => this.mayHaveState(node));
-    return { awaited, asking: absent.some((node) => !this.known.has(node)) || (this.isListening && this.mayFound()) };
+    return {
+      awaited,
+      asking: absent.some((node) => !this.known.has(node)) || (this.mayMissCluster() && this.mayFound()),
+    };
   }
 
   private mayHaveState(node: number): boolean {
