@@ -102,11 +102,12 @@ describe('a CPG client that closes right after its multicasts', () => {
       const { hub } = cluster.node(1);
       const session = [...hub.clients].find(({ hasBulk }) => hasBulk)!;
       cluster.partition([1, 2], [3]);
+      await cluster.run(1000);
       await send(1);
       await cluster.run(10);
       await hub.processEnds(session.pid, Promise.resolve());
       expect(await stop()).to.equal(1);
-    }, 300));
+    }));
 
   it('does not keep a node whose ring never takes them', () =>
     withSender(async ({ cluster, send, close, stop }) => {
