@@ -1,12 +1,15 @@
 import { deepStrictEqual, rejects } from 'node:assert/strict';
+import { scryptSync } from 'node:crypto';
 import { expect } from 'chai';
 import { connect } from 'chorale';
 import { B_01_01, defineService } from 'chorale/sdk';
 import { SimulatedCluster, type ConfiguredCluster } from 'chorale/testing';
 import { VirtualNetwork } from '../../core/sim/network.js';
+import digestTask from '../../plugins/amf/configuration/digest-task.js';
 import { readForNodes } from '../../plugins/amf/configuration/index.js';
 import { MAX_COMPONENTS, MAX_FILE_BYTES } from '../../plugins/amf/configuration/limits.js';
-import { decodeOutline, encodeOutline, outlineOf, publicDigestOf } from '../../plugins/amf/configuration/outline.js';
+import { decodeOutline, encodeOutline, outlineOf } from '../../plugins/amf/configuration/outline.js';
+import { digestOf } from '../../plugins/amf/configuration/text.js';
 import type { AmfEngine } from '../../plugins/amf/engine.js';
 import { AdminOperation, AmfLibrary } from '../../plugins/amf/index.js';
 import { AmfOperator, PROGRAM, SECOND } from '../whole/amf-operator.js';
@@ -99,7 +102,7 @@ export function keylessServices(this: Mocha.Suite, part: 'quick' | 'long'): void
   }
 
   async function lock(id: number, name = 'shop'): Promise<void> {
-    const amf = await cluster.settled(new AmfLibrary(cluster.program(3)).initialize({}, B_01_01));
+    const amf = await cluster.settled(new AmfLibrary(cluster.program(id)).initialize({}, B_01_01));
     await cluster.settled(amf.administer(AdminOperation.LOCK, `safSu=n${id},safSg=${name},safApp=${name}`));
   }
 
@@ -139,7 +142,7 @@ export function keylessServices(this: Mocha.Suite, part: 'quick' | 'long'): void
     await lock(1);
     await restart(NODES);
     await runsOn(2);
-    expect(carried()).to.deep.equal([]);
+    expect(carried([...PRIVATE, digestOf(definitionOf({ hasAgent: true }))])).to.deep.equal([]);
   });
 
   long('lets a node with another file wait and say so, until it gets the right one', async () => {
@@ -237,6 +240,36 @@ export function keylessServices(this: Mocha.Suite, part: 'quick' | 'long'): void
     expect([status.text, carried()]).to.deep.equal(['', []]);
   });
 
+  quick('makes a new disk a voter if each node has the stored file, and restarts nothing', async () => {
+    await start(TRUST, () => definitionOf());
+    await restart(NODES);
+    await runsOn(1);
+    [frames, starts] = [[], 0];
+    await cluster.settled(cluster.daemon(3).stop());
+    cluster.disk(3).clear();
+    cluster.machine(3).writeFile('amf.json', definitionOf());
+    await cluster.start(3);
+    await cluster.run(5000);
+    const { status } = cluster.node(3).host.service('amf_store')!.durability!;
+    expect([status.text, starts, carried([...PRIVATE, digestOf(definitionOf())])]).to.deep.equal(['', 0, []]);
+  });
+
+  long('keeps the stored text while a node lacks the file', async () => {
+    await start(TRUST, (id) => (id === 1 ? definitionOf() : undefined));
+    await restart(NODES);
+    await cluster.run(20_000);
+    await restart(NODES);
+    await lock(1);
+    await runsOn(2);
+  });
+
+  long('says at once that a file has too many applications', async () => {
+    const { shop } = (JSON.parse(definitionOf()) as { applications: { shop: object } }).applications;
+    const all = Array.from({ length: 1600 }, (_, at) => [`a-shop-with-a-long-name-${at}`, shop] as const);
+    await start('', (id) => (id === 1 ? JSON.stringify({ applications: Object.fromEntries(all) }) : undefined));
+    expect(engineOf(1).missingText).to.match(/too many applications.*turn encryption on/);
+  });
+
   long('takes nothing from members that trust the network', async () => {
     await store(3);
     cluster.machine(3).configuration = fileOf('');
@@ -257,19 +290,15 @@ export function keylessServices(this: Mocha.Suite, part: 'quick' | 'long'): void
     const { shop } = (JSON.parse(definitionOf({ hasAgent: true })) as { applications: { shop: object } }).applications;
     const all = Array.from({ length: MAX_COMPONENTS / nodes.length / 2 }, (_, at) => [`shop${at}`, shop] as const);
     const text = JSON.stringify({ applications: Object.fromEntries(all) });
-    const outline = outlineOf(readForNodes(text, 'amf.json', nodes), publicDigestOf(text));
+    const outline = outlineOf(readForNodes(text, 'amf.json', nodes), 'p0123456789abcdef');
     const encoded = encodeOutline(outline);
     expect(encoded.length).to.be.below(MAX_FILE_BYTES);
     deepStrictEqual(decodeOutline(encoded), JSON.parse(JSON.stringify(outline)));
   });
 
-  quick('identifies a file by a digest that confirms no guess of a password', () => {
-    const forms = ['"DB_PASSWORD": "$"', 'db_pwd = $\n', '["--password", "$"]', '"postgres://shop:$@db/shop"'];
-    for (const form of forms) {
-      const [one, other] = ['tulip', 'rose'].map((guess) => publicDigestOf(`a ${form.replace('$', guess)} b`));
-      expect(one, form)
-        .to.equal(other)
-        .and.not.equal(publicDigestOf(`a ${form} c`));
-    }
+  quick('identifies a file by a salted slow hash', () => {
+    const text = definitionOf();
+    const hash = scryptSync(text, 'chorale amf shop', 8, { N: 2 ** 15, maxmem: 2 ** 26 });
+    expect(digestTask.run({ text, clusterName: 'shop' })).to.equal(`p${hash.toString('hex')}`);
   });
 }

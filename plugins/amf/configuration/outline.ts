@@ -1,15 +1,7 @@
 import { resourceKeyOf } from './agents.js';
-import { digestOf } from './text.js';
 import type { ClusterConfiguration, ComponentConfiguration, GroupConfiguration } from './types.js';
 
-/** A word that introduces a credential, and its value. It matches too much rather than too little, in all three formats. */
-const CREDENTIAL = /(?:pass|pwd|secret|token|key|community|credential)\w*["\s,:={]+[^"\n]*|:\/\/[^\s"]*@/gi;
-
-/** Identifies a text on a ring that anyone can read. It ignores passwords, because a digest would confirm a guess of one. */
-export function publicDigestOf(text: string): string {
-  return `p${digestOf(text.replace(CREDENTIAL, ''))}`;
-}
-
+/** Whether it is a result of digest-task.ts. */
 export function isPublicDigest(digest: string | undefined): boolean {
   return digest?.startsWith('p') === true;
 }

@@ -1,8 +1,9 @@
 import { UpgradedFile, type Spelling } from 'chorale/sdk/internal';
-import { directiveWord, type Files, type PluginContext } from 'chorale/sdk/engine';
+import { directiveWord, type Files, type PluginContext, type Workers } from 'chorale/sdk/engine';
+import digestTask from '../configuration/digest-task.js';
 import { readInitial } from '../configuration/initial.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
-import { publicDigestOf } from '../configuration/outline.js';
+import { isPublicDigest } from '../configuration/outline.js';
 import { isPlain, parsed } from '../configuration/sections.js';
 import { digestOf, formatOf, withoutOtherSections } from '../configuration/text.js';
 import type { ConfigurationText } from '../messages.proto.js';
@@ -10,13 +11,13 @@ import { configVersionOf, nodelistOf } from '../nodelist.js';
 
 export interface OwnText extends ConfigurationText {
   readonly digest: string;
-  /** Takes the place of `digest` on a ring without a key. */
-  readonly publicDigest: string;
 }
 
 interface Dependencies {
   /** `done` gets the problem, if there is one. */
   check(source: ConfigurationText, done: (problem: string | undefined) => void): void;
+  /** Whether texts are identified by their public digests, as on a ring without a key. */
+  usesPublicDigests(): boolean;
   rejected(problem: string): void;
   changed(): void;
 }
@@ -25,12 +26,15 @@ interface Dependencies {
 export class OwnFile {
   /** Undefined if there is none, or it is invalid. */
   valid: OwnText | undefined;
-  isBeingRead = true;
   /** Set if a push or a reload has changed the section. */
   pushed: { readonly changesNodes: boolean } | undefined;
   readonly upgraded: UpgradedFile;
   private readonly files: Files;
+  private readonly clusterName: string;
   private latest: OwnText | undefined;
+  private isBeingChecked = true;
+  /** By `OwnText.digest`. Undefined while a worker computes it. */
+  private readonly publicDigests = new Map<string, string | undefined>();
   /** Of corosync.conf when the section was read. */
   private seen: { readonly version: bigint; readonly nodes: string } | undefined;
 
@@ -40,6 +44,24 @@ export class OwnFile {
   ) {
     this.files = context.capability<Files>('files');
     this.upgraded = new UpgradedFile(context);
+    this.clusterName = String(context.configuration?.get('totem.cluster_name') ?? '');
+  }
+
+  get isBeingRead(): boolean {
+    const { valid, dependencies } = this;
+    return (
+      this.isBeingChecked || (valid !== undefined && dependencies.usesPublicDigests() && !this.publicDigestOf(valid))
+    );
+  }
+
+  /** Takes the place of a text's `digest` on a ring without a key. It is slow, so it is computed only where it is needed. */
+  publicDigestOf(own: OwnText | undefined): string | undefined {
+    return own && this.publicDigests.get(own.digest);
+  }
+
+  /** Whether the text has this digest, of either kind. */
+  isIdentified(own: OwnText | undefined, digest: string): boolean {
+    return own?.digest === digest || this.publicDigestOf(own) === digest;
   }
 
   /** The file as it is on the disk now. */
@@ -54,7 +76,8 @@ export class OwnFile {
 
   /** Reads the file at the first call, and the section again when the daemon has installed another corosync.conf. */
   poll(): void {
-    const { seen } = this;
+    const { seen, valid } = this;
+    if (valid !== undefined && this.dependencies.usesPublicDigests()) this.hash(valid);
     const running = configVersionOf(this.context);
     if (seen !== undefined && running <= seen.version) return;
     // During the trial of a push, the daemon runs a version that is not on the disk, and may yet be rolled back.
@@ -77,18 +100,33 @@ export class OwnFile {
   /** Adopts the file if an operator has copied the one with this digest to the node meanwhile. */
   adopt(digest: string): void {
     const found = this.current;
-    if (found?.digest !== this.latest?.digest && [found?.digest, found?.publicDigest].includes(digest))
-      this.check(found);
+    if (found === undefined || found.digest === this.latest?.digest) return;
+    if (isPublicDigest(digest)) this.hash(found);
+    if (this.isIdentified(found, digest)) this.check(found);
+  }
+
+  private hash({ digest, text }: OwnText): void {
+    const { publicDigests, context, clusterName } = this;
+    if (publicDigests.has(digest)) return;
+    publicDigests.set(digest, undefined);
+    context
+      .capability<Workers>('workers')
+      .run(digestTask, { text: withoutOtherSections(text), clusterName }, (result) => {
+        // The next poll tries again.
+        if ('failure' in result) return void publicDigests.delete(digest);
+        publicDigests.set(digest, result.output);
+        this.dependencies.changed();
+      });
   }
 
   private check(found: OwnText | undefined): void {
     this.latest = found;
     this.valid = undefined;
-    this.isBeingRead = found !== undefined;
+    this.isBeingChecked = found !== undefined;
     if (found === undefined) return;
     this.dependencies.check(found, (problem = maskProblem(found)) => {
       if (this.latest !== found) return;
-      this.isBeingRead = false;
+      this.isBeingChecked = false;
       if (problem === undefined) this.valid = found;
       else this.dependencies.rejected(problem);
       this.dependencies.changed();
@@ -106,7 +144,7 @@ export class OwnFile {
     if (found === undefined) return undefined;
     const own = withoutOtherSections(found.text);
     const text = found.file === this.files.configuration ? own : found.text;
-    return { file: found.file, text, digest: digestOf(own), publicDigest: publicDigestOf(own) };
+    return { file: found.file, text, digest: digestOf(own) };
   }
 }
 
