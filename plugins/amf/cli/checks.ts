@@ -46,7 +46,7 @@ export async function activeElsewhere(
   return byNodes(problems);
 }
 
-/** The parameters that existing resources would be restarted with, and that their agents do not declare. */
+/** The parameters that existing applications would be restarted with, and that their agents do not declare. */
 export async function misspeltParameters(
   before: ClusterConfiguration,
   next: ClusterConfiguration,
@@ -55,9 +55,10 @@ export async function misspeltParameters(
   const known = resourcesOf(before);
   const problems: [node: string, problem: string][] = [];
   for (const [application, resources] of resourcesOf(next)) {
-    for (const one of resources) {
-      const old = known.get(application)?.find(({ name }) => name === one.name);
-      if (old === undefined || Object.keys(one.parameters).every((key) => Object.hasOwn(old.parameters, key))) continue;
+    for (const one of known.has(application) ? resources : []) {
+      const same = known.get(application)!.find(({ name, agent }) => name === one.name && agent === one.agent);
+      const old = same ?? { ...one, parameters: {} };
+      if (Object.keys(one.parameters).every((key) => Object.hasOwn(old.parameters, key))) continue;
       for (const { node, agents } of await inspect([one.agent]))
         for (const text of unknownParameters(one, old, agents[0]!)) problems.push([node, `${application}: ${text}`]);
     }

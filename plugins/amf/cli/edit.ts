@@ -191,7 +191,7 @@ export async function assertInactiveElsewhere(
   refuse(await activeElsewhere(before, next, [...candidates, ...unfenced], checker(amf, isDryRun), inspector(amf)), {});
 }
 
-/** The parameters that this text adds to existing resources, and that their agents do not declare. */
+/** The parameters that this text adds to existing applications, and that their agents do not declare. */
 export async function misspeltIn(amf: OpenAmf, current: Editable, text: string, file: string): Promise<string[]> {
   if (current.text === '') return [];
   const read = (source: string, name: string) => readForNodes(source, name, current.candidates);
