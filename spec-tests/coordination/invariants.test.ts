@@ -20,7 +20,7 @@ const DAMAGE: Record<string, (run: Scenario) => Promise<void>> = {
     void two.lock('a');
     await sleep(300);
     part(LockPart).host.state.locks.get('a')!.holder.token = 1000;
-    await one.close();
+    await one.close({ graceMs: 0 });
   },
   'a job has one state': async ({ one, part, sleep }) => {
     const { id } = await one.queue('q').add(1, { delayMs: 500 });

@@ -44,6 +44,12 @@ describe('close()', () => {
       await client.close();
       expect(lock.signal.aborted).to.equal(true);
     },
+    'a holder of two locks': async (client) => {
+      await using first = await client.lock('a');
+      await using second = await client.lock('b');
+      await client.close();
+      expect([first.signal.aborted, second.signal.aborted]).to.deep.equal([true, true]);
+    },
     'an open job': (client) => loop(client, () => client.close()),
     'a job that is done': (client) => loop(client, (job) => job.done().then(() => client.close())),
     "a leader's job": (client) => client.lead('a', () => loop(client, () => client.close())),
@@ -78,7 +84,7 @@ describe('close()', () => {
     await a.release();
     expect(await held()).to.deep.equal(['b']);
     await b.release();
-    expect([await held(), await two.map.get('last')]).to.deep.equal([[], undefined]);
+    expect([await held(), (await two.map.get('last')).value]).to.deep.equal([[], undefined]);
   });
 
   scenario('passes a plain lock on after graceMs, also at a second call', async ({ one, two, cluster }) => {

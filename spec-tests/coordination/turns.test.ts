@@ -67,7 +67,7 @@ describe('the coordination service, with few steps in a turn', () => {
     );
     const inherited = Promise.all(range(40).map((at) => heir.lock(`l${at}`)));
     await cluster.run(100);
-    await cluster.settled(Promise.all([leaving.close(), heir.map.set('k7', 'kept'), inherited]));
+    await cluster.settled(Promise.all([leaving.close({ graceMs: 0 }), heir.map.set('k7', 'kept'), inherited]));
     await cluster.run(100);
     const [paused, whole] = [1, 2].map((node) => cluster.node(node).host.service('coordination')!.dump());
     expect(paused).to.deep.equal(whole).and.to.nested.include({ 'map.keys': 1, 'locks.held': 40 });

@@ -96,7 +96,7 @@ export class Locks {
     const release = (): Promise<void> => this.claims.release(claim).finally(() => end?.());
     const enterScope = (): typeof release => {
       // The function with the declaration is the second caller if a compiler has replaced that with a helper.
-      if (!claim.controller.signal.aborted) end ??= this.shutdown.begin('holder', ...callersOf(enterScope, 3).slice(1));
+      if (!claim.controller.signal.aborted) end ??= this.shutdown.begin('scope', ...callersOf(enterScope, 3).slice(1));
       return release;
     };
     // `await using` reads this at its declaration. Without that, the program may never release the lock. The property is not

@@ -4,7 +4,8 @@ import { callersOf } from './callers.js';
 
 /** Work of the program that `close` waits for. */
 interface Task {
-  readonly kind: 'job' | 'holder';
+  /** `scope`: the block of an `await using` lock. */
+  readonly kind: 'job' | 'holder' | 'scope';
   /** One of these functions runs or awaits the work, as `callersOf` names it. */
   readonly runners: readonly (string | undefined)[];
 }
@@ -116,7 +117,7 @@ export class Shutdown {
   private advance(): void {
     if (this.waitsFor('job')) return;
     if (this.phase === 'jobs') this.enter('holders');
-    if (!this.waitsFor('holder')) this.finish();
+    if (!this.waitsFor('holder') && !this.waitsFor('scope')) this.finish();
   }
 
   private waitsFor(kind: Task['kind']): boolean {
@@ -125,7 +126,8 @@ export class Shutdown {
       if (task.kind !== kind) continue;
       const at = blocked.findIndex((caller) => task.runners.includes(caller));
       if (at < 0) return true;
-      blocked.splice(at, 1);
+      // One call of a function may have several scopes. Another call's lock is safe, because it stays until its release.
+      if (kind !== 'scope') blocked.splice(at, 1);
     }
     return false;
   }
