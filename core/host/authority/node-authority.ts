@@ -92,6 +92,10 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
     return this.currentLease;
   }
 
+  get acceptedLosses(): number | undefined {
+    return this.epochs?.lease.acceptedLosses;
+  }
+
   get obstacle(): string | undefined {
     if (!this.provider.quorate) return NO_QUORUM;
     if (!this.isSynchronized || this.currentLease.exclusiveAt !== Infinity) return undefined;
@@ -243,6 +247,10 @@ class AuthorityView implements Authority {
 
   get caveat(): string | undefined {
     return this.node.caveat;
+  }
+
+  get acceptedLosses(): number | undefined {
+    return this.node.acceptedLosses;
   }
 
   get isUnprotected(): boolean {

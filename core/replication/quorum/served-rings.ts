@@ -9,6 +9,22 @@ export function lastServed(hellos: Hellos): ServedRing | undefined {
   return latest([...hellos.values()].map(({ history }) => history?.served));
 }
 
+type RingOrder = Pick<ServedRing, 'seq' | 'acceptedLosses'>;
+
+/** Positive if the first ring has served later. No ring is the earliest. */
+export function compareRings(one: RingOrder | undefined, other: RingOrder | undefined): number {
+  const [losses, otherLosses] = [one?.acceptedLosses, other?.acceptedLosses];
+  if (losses !== undefined && otherLosses !== undefined && losses !== otherLosses) return losses - otherLosses;
+  return (one?.seq ?? 0) - (other?.seq ?? 0);
+}
+
+/** The highest number that these members have recorded. */
+export function acceptedLossesOf(hellos: Hellos): Pick<ServedRing, 'acceptedLosses'> {
+  const { acceptedLosses } =
+    latest([...hellos.values()].flatMap(({ history }) => [history?.witnessed, history?.served])) ?? {};
+  return acceptedLosses === undefined ? {} : { acceptedLosses };
+}
+
 /** The last ring that is known to have served, if the members lack its state, or cannot rule out a later one. */
 export interface LostRing {
   readonly seq: number;
@@ -46,13 +62,13 @@ export function lostRingOf(
   const stored = latest(all.map(({ snapshot }) => (snapshot?.size ? snapshot.history?.served : undefined)));
   const served = latest([lastServed(hellos), stored]);
   const hasState =
-    witnessed.seq <= (served?.seq ?? 0) ||
+    compareRings(witnessed, served) <= 0 ||
     all.some(({ run }) => witnessed.runs.includes(run)) ||
     isLast(served, hellos);
   const mayHaveMissedRing = !hasWitnesses(hellos, members, votes);
   if (hasState && !mayHaveMissedRing) return undefined;
 
-  const last = hasState && served !== undefined && served.seq >= witnessed.seq ? served : witnessed;
+  const last = hasState && served !== undefined && compareRings(served, witnessed) >= 0 ? served : witnessed;
   const unknown = records.filter(({ isIncomplete }) => isIncomplete === true && mayHaveMissedRing);
   const absent = [...new Set([last, ...unknown].flatMap((ring) => ring.members))].filter(
     (node) => !hellos.has(node) && !last.left.includes(node),
@@ -65,20 +81,25 @@ export function lostRingOf(
     absent,
     hasData:
       [...records.filter((ring) => ring.seq === seq), ...unknown].some(hadData) ||
-      (stored?.seq ?? -1) >= seq ||
+      compareRings(stored, witnessed) >= 0 ||
       !areDispensable(hellos),
     isAccepted: all.some(({ history }) => history?.acceptedSeq === seq),
   };
 }
 
-/** A later ring would have needed one of this ring's members. If none knows of one, a later record is from an earlier cluster. */
+/**
+ * Without an accepted loss, a later ring would have needed one of this ring's members. If none knows of one, a later record is from an
+ * earlier cluster.
+ */
 export function isLast(ring: ServedRing | undefined, hellos: Hellos): boolean {
   const knowsNoLater = (node: number): boolean => {
     const history = hellos.get(node)?.history;
-    const { seq = 0, isIncomplete = false } = history?.witnessed ?? {};
-    return history !== undefined && !isIncomplete && seq <= ring!.seq;
+    return (
+      history !== undefined && history.witnessed?.isIncomplete !== true && compareRings(history.witnessed, ring) <= 0
+    );
   };
-  return ring?.members.every(knowsNoLater) === true;
+  const isGivenUp = (acceptedLossesOf(hellos).acceptedLosses ?? 0) > (ring?.acceptedLosses ?? Infinity);
+  return !isGivenUp && ring?.members.every(knowsNoLater) === true;
 }
 
 /**
@@ -100,6 +121,6 @@ function hasWitnesses(hellos: Hellos, members: readonly number[], votes: Readonl
 /** Of two records of one ring, the later one has seen more engines leave. */
 function latest(rings: readonly (ServedRing | undefined)[]): ServedRing | undefined {
   const isLater = (one?: ServedRing, other?: ServedRing): boolean =>
-    ((one?.seq ?? 0) - (other?.seq ?? 0) || (one?.left.length ?? 0) - (other?.left.length ?? 0)) > 0;
+    (compareRings(one, other) || (one?.left.length ?? 0) - (other?.left.length ?? 0)) > 0;
   return rings.reduce((best, ring) => (isLater(ring, best) ? ring : best), undefined);
 }

@@ -8,7 +8,7 @@ import { REPLICATION } from '../conditions.js';
 import type { History, ServedRing } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
 import type { TransferResult } from '../state-transfer.js';
-import { areDispensable, lastServed, lostRingOf, type LostRing } from './served-rings.js';
+import { acceptedLossesOf, areDispensable, lastServed, lostRingOf, type LostRing } from './served-rings.js';
 import { VersionVector, unknownChanges, withoutChanges } from './version-vector.js';
 import { WitnessedRing } from './witnessed-ring.js';
 
@@ -230,7 +230,14 @@ export class ServiceQuorum {
     const runs = branches[0]?.nodes.map((node) => hellos.get(node)!.run) ?? [];
     const nodes = [...participants.keys()];
     this.ring = {
-      record: { seq: ringId.seq, members: nodes, runs, left: [], isDispensable: areDispensable(hellos) },
+      record: {
+        seq: ringId.seq,
+        members: nodes,
+        runs,
+        left: [],
+        isDispensable: areDispensable(hellos),
+        ...acceptedLossesOf(hellos),
+      },
       nodes: members,
       isUsed: branches.length > 0,
       lost: lostRingOf(hellos, members, this.votes),
@@ -321,6 +328,8 @@ export class ServiceQuorum {
       return this.checkLater();
     }
     if (!ring.hasServed) {
+      const { acceptedLosses = -1 } = authority;
+      if (acceptedLosses > (ring.record.acceptedLosses ?? -1)) ring.record = { ...ring.record, acceptedLosses };
       this.logLoss(ring);
       this.shareAcknowledgement(ring);
     }

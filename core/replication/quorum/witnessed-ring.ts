@@ -37,7 +37,7 @@ export class WitnessedRing {
   set(ring?: ServedRing): void {
     const { value } = this;
     if (ring === undefined) {
-      if (value.members.length > 0) this.save({ ...NO_RING, seq: value.seq, runs: value.runs });
+      if (value.members.length > 0) this.save({ ...withoutMembers(value), runs: value.runs });
     } else if (ring.seq !== value.seq || ring.isDispensable !== value.isDispensable) this.save(ring);
   }
 
@@ -86,7 +86,13 @@ export class WitnessedRing {
       if (!this.hasFailure && !this.hasMissedRings) return ring;
       const known = this.hasFailure ? { members: voters(), runs: [] } : ring;
       const members = [...new Set([...known.members, ...runners])];
-      return { ...NO_RING, seq: Math.max(UNKNOWN_RING_SEQ, ring.seq), members, runs: known.runs, isIncomplete: true };
+      return {
+        ...withoutMembers(ring),
+        seq: Math.max(UNKNOWN_RING_SEQ, ring.seq),
+        members,
+        runs: known.runs,
+        isIncomplete: true,
+      };
     } catch (error) {
       log.log(
         'warning',
@@ -96,4 +102,9 @@ export class WitnessedRing {
       return { ...NO_RING, seq: UNKNOWN_RING_SEQ, members: voters(), isIncomplete: true };
     }
   }
+}
+
+/** Only the place of the ring in the order. */
+function withoutMembers({ seq, acceptedLosses }: ServedRing): ServedRing {
+  return { ...NO_RING, seq, ...(acceptedLosses !== undefined && { acceptedLosses }) };
 }

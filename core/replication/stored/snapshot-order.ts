@@ -1,5 +1,5 @@
-import type { Hello, StoredMark } from '../messages.proto.js';
-import { isLast } from '../quorum/served-rings.js';
+import type { Hello, ServedRing, StoredMark } from '../messages.proto.js';
+import { compareRings, isLast } from '../quorum/served-rings.js';
 import { includes } from '../quorum/version-vector.js';
 
 export interface CurrentSnapshot {
@@ -15,7 +15,9 @@ export function currentSnapshots(hellos: ReadonlyMap<number, Hello>): CurrentSna
     .filter(([, hello]) => hello.snapshot !== undefined && !isSuperseded(hello, hellos))
     .sort(
       ([a, one], [b, other]) =>
-        servedSeqOf(other) - servedSeqOf(one) || operationsOf(other.snapshot!) - operationsOf(one.snapshot!) || a - b,
+        compareRings(servedOf(other), servedOf(one)) ||
+        operationsOf(other.snapshot!) - operationsOf(one.snapshot!) ||
+        a - b,
     )
     .map(([node, hello]) => ({ node, isInMemory: isInMemory(hello, hellos), isUsable: hello.snapshot!.size > 0 }));
 }
@@ -26,25 +28,24 @@ function isInMemory(sender: Hello, hellos: ReadonlyMap<number, Hello>): boolean 
   const versions = sender.snapshot!.history?.versions;
   return [...hellos.values()].some(({ lineage, history }) => {
     if (lineage === '' || history === undefined) return false;
-    return versions ? includes(history.versions, versions) : (history.served?.seq ?? 0) >= servedSeqOf(sender);
+    return versions ? includes(history.versions, versions) : compareRings(history.served, servedOf(sender)) >= 0;
   });
 }
 
 /** A later ring has served, and may have deleted or passed on what this sender's snapshot has. */
 function isSuperseded(sender: Hello, hellos: ReadonlyMap<number, Hello>): boolean {
   const { run, ringSeq, history } = sender.snapshot!;
-  const servedSeq = servedSeqOf(sender);
   const knowsLater = ({ history }: Hello): boolean => {
     const { seq = 0, runs = [] } = history?.witnessed ?? {};
     // An engine that had the state on a ring has all its changes, even if it has not seen that ring serve.
-    return seq > servedSeq && !(runs.includes(run) && seq <= ringSeq);
+    return compareRings(history?.witnessed, servedOf(sender)) > 0 && !(runs.includes(run) && seq <= ringSeq);
   };
   return !isLast(history?.served, hellos) && [...hellos.values()].some(knowsLater);
 }
 
 /** An unreadable mark is at most as recent as the last ring that its node has witnessed. */
-function servedSeqOf({ snapshot, history }: Hello): number {
-  return (snapshot!.history ? snapshot!.history.served : history?.witnessed)?.seq ?? 0;
+function servedOf({ snapshot, history }: Hello): ServedRing | undefined {
+  return snapshot!.history ? snapshot!.history.served : history?.witnessed;
 }
 
 function operationsOf({ history }: StoredMark): number {

@@ -1,7 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import { checkStoredStates, answersIn } from '../../../core/services/maintenance/stored-states.js';
-import { StoppingCluster } from './cluster.js';
+import { StoppingCluster, unmanaged } from './cluster.js';
 import { NONE } from './programs.js';
 
 /** Longer than the leases of absent nodes. */
@@ -26,6 +26,31 @@ async function readAfter(cluster: StoppingCluster, node: number, release: () => 
 }
 
 describe('a checkpoint', () => {
+  for (const stops of [false, true]) {
+    it(`keeps a write after \`fence ack\` when the lost node returns with a snapshot${stops ? ', beside another' : ''}`, async () => {
+      const pair = unmanaged(2).replace('corosync_votequorum', '$&\ntwo_node: 1');
+      using cluster = await StoppingCluster.started(pair);
+      const { simulated } = cluster;
+      await write(cluster, 1, 'old');
+      simulated.partition([1], [2]);
+      await write(cluster, 1, 'given up');
+      // The number of its ring must not decide.
+      for (let count = 0; count < 3; count++) {
+        simulated.node(1).host.restart('evt');
+        await simulated.run(1000);
+      }
+      await write(cluster, 1, 'given up');
+      await cluster.stop(1);
+      expect(simulated.node(2).authority.acknowledge(1)).to.equal(undefined);
+      await simulated.run(5000);
+      await write(cluster, 2, 'new');
+      if (stops) await cluster.stop(2);
+      simulated.partition();
+      await cluster.start(...(stops ? [1, 2] : [1]));
+      expect(await read(cluster, 1)).to.equal('new');
+    });
+  }
+
   it('comes from a snapshot whose node was fetching an older state when it loaded that', async () => {
     using cluster = await written([1, 2, 3]);
     await cluster.on(1, (programs) => programs.writeLarge('L'));
