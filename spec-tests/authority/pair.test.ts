@@ -165,6 +165,23 @@ describe('the authority', () => {
     });
   }
 
+  it('names a remedy that works to the higher id, if it is cut off again before it has fetched the changes that it missed', async () => {
+    await form(fileOf(2));
+    const { simulated } = cluster;
+    simulated.partition([1], [2]);
+    await cluster.run(5000);
+    expect(await cluster.write(1)).to.equal(true);
+    simulated.partition();
+    const replica = simulated.node(2).host.service('coordination')!.durability!;
+    // The catch-up is shorter than the interval of `until`.
+    for (const end = simulated.now + 1000; replica.status.state === 'unavailable' && simulated.now < end;)
+      await simulated.run(0.05);
+    simulated.powerOff(1);
+    await expectWait(2, 'chorale accept-loss');
+    await simulated.settled(acceptLoss(simulated.node(2).host, 'coordination'));
+    await expectOnly(2);
+  });
+
   it('waits on the first node of a new pair, whose disk might be a replacement, until the operator says otherwise', async () => {
     cluster = await WatchedCluster.create(fileOf(2));
     cluster.simulated.partition([1], [2]);

@@ -71,9 +71,11 @@ export class EpochLease implements AuthorityLease {
   /** This node's `TieVote`. */
   get vote(): number {
     if (this.tieVote === 'given up') return TieVote.NONE;
-    const hasTieBreaker = this.backings.some(({ voters }) => voters.tieBreaker !== undefined);
-    if (hasTieBreaker && mayBePair(this.cluster.rules()) && this.pair.isTolerated(this.clock.now()))
-      return TieVote.NONE;
+    const { backings, pair } = this;
+    const hasTieBreaker = backings.some(({ voters }) => voters.tieBreaker !== undefined);
+    const isTolerated = hasTieBreaker && pair.isTolerated(this.clock.now());
+    const isLeftBehind = backings.length > 0 && pair.isLeftBehind(backings[0]!.voters);
+    if ((isTolerated || isLeftBehind) && mayBePair(this.cluster.rules())) return TieVote.NONE;
     const { device } = this.tieBreaker;
     // A device forgets whom it has voted for. Only a vote that dates from before the partition cannot have been the other side's.
     if (device === undefined || device.votesSince > this.confirmedAt) return TieVote.OWN;

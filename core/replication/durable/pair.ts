@@ -16,6 +16,8 @@ export class PairWatch {
   /** `returned`: it was away, and no round has shown yet what it did meanwhile. */
   private presence: 'member' | 'left' | 'returned' = 'member';
   private proof: StopProof | 'exit' | undefined;
+  /** The last round has adopted a later log, and this node has not caught up with it. */
+  private lacksLog = false;
 
   constructor(
     private readonly nodeId: number,
@@ -25,12 +27,17 @@ export class PairWatch {
 
   get stopped(): StoppedVoter | undefined {
     const { other: node } = this;
-    if (node === undefined || this.presence === 'member') return undefined;
+    if (node === undefined || this.presence === 'member' || this.lacksLog) return undefined;
     const proof = this.proof ?? this.absent?.proofOf(node);
     // A tie breaker does not wait for a fencing that was set up after the split.
     if (proof === undefined || (proof === 'fencing' && this.isTieBreaker)) return undefined;
     this.proof = proof;
     return { node, mayHaveGoneOn: proof === 'operator' && this.isTieBreaker };
+  }
+
+  /** The other voter has left with changes that this node lacks, so no proof lets this node succeed these voters. */
+  isLeftBehind({ tieBreaker }: Voters): boolean {
+    return this.lacksLog && this.presence === 'left' && tieBreaker !== this.nodeId;
   }
 
   /** The other voter was left out so early that it would still take this node's exit for a proof. */
@@ -62,11 +69,13 @@ export class PairWatch {
     const other = this.otherOf(voters) ?? this.other;
     if (!members.some(({ node }) => node === other)) return;
     // The other voter may commit this epoch although this node does not see that.
-    this.begin(hasLog ? other : undefined, this.isTieBreaker || voters.tieBreaker === other);
+    this.begin(other, this.isTieBreaker || voters.tieBreaker === other);
+    this.lacksLog = !hasLog;
   }
 
   /** This node has all that was committed before this epoch. */
   committed({ members, voters }: Plan['start']): void {
+    this.lacksLog = false;
     const other = this.otherOf(voters);
     // An absent witness has had no part in the epoch.
     if (other !== undefined && other === this.other && !members.some(({ node }) => node === other)) return;
