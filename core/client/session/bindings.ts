@@ -9,7 +9,7 @@ export interface SessionBindings extends LibraryBindings {
   readonly block?: (ms: number) => void;
   /** For simulations: the listener is called when the program counts as killed. The client then closes without a word to the node. */
   readonly onKill?: (listener: () => void) => void;
-  /** The client is closed, but its session lingers. That must not keep the process alive. `end` ends the session. */
+  /** @internal The client is closed, but its session lingers. That must not keep the process alive. `end` ends the session. */
   readonly lingers?: (end: () => void) => void;
   /** Called when the client has been closed; `close` waits for it. */
   readonly closed?: () => void | Promise<void>;
