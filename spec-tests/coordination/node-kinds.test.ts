@@ -50,7 +50,7 @@ for (const [kind, deploy] of Object.entries(NODE_KINDS)) {
     const connectBoth = async (): Promise<void> => {
       [here, elsewhere] = [await nodes.connect('here'), await nodes.connect('elsewhere')];
     };
-    const closeBoth = (): Promise<unknown> => Promise.all([here?.close(), elsewhere?.close()]);
+    const closeBoth = (): Promise<unknown> => Promise.all([here, elsewhere].map((one) => one?.close({ graceMs: 0 })));
     const valueOf = async (key: string): Promise<unknown> => (await elsewhere.map.get(key)).value;
 
     before(async () => {

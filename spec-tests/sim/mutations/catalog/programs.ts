@@ -21,7 +21,7 @@ export const programMutations: readonly Mutation[] = [
     'abandons-leaders',
     'a leader keeps its lock until it has stopped',
     'shutdown.ts',
-    "if (!this.waitsFor('holder')) ",
+    "if (!this.waitsFor('holder') && !this.waitsFor('scope')) ",
     '',
   ),
   poison('runs-with-others', 'a suspect runs alone', 'workers.ts', '!delivery.alone ||', 'true ||'),
