@@ -15,6 +15,8 @@ const HISTORIES = {
     'no_provider 2 none amf 20 1 whole file=openais alone: reload 1 5',
   'an emptied host without a nodelist forms a ring of its own before it joins':
     'no_provider 2 none amf 20 1 whole file=openais alone: stop 1 3000, kill 2 5, start 1 settle, start 2 5000',
+  'the restart of a service with effects ends while its node stops':
+    'no_provider 2 none amf 5000 4272 whole file=openais: deploy 2 223, stop 1 5, stop 2 6000',
 };
 
 describe('the whole product keeps its promises', () => {

@@ -32,7 +32,7 @@ export class Handover {
   /** Whether this node must not start effects. */
   get holdsEffects(): boolean {
     if (this.isDrained || this.isStopping || this.migrationWaitsSince !== undefined) return true;
-    if (this.expectsInterruption) return true;
+    if (this.expectsInterruption || this.nodeStops) return true;
     const { isDeployed, installed, local, current } = this.host;
     return isDeployed && installed.version > current.header.version && local.servesIn(current) === undefined;
   }
@@ -99,6 +99,12 @@ export class Handover {
     const nodes = effectRuns.nodes.filter(stops);
     if (nodes.length === 0 || nodes.length === effectRuns.nodes.length) return false;
     return this.host[DURABLE]!.replica.checkDeparture({ nodes, kind: 'stop' }).obstacle !== undefined;
+  }
+
+  /** An engine that starts, or gets its first effects, during a stop of its node has missed `prepareStop`. */
+  private get nodeStops(): boolean {
+    const { context, servingState } = this.host;
+    return servingState === 'serving' && context.cluster?.runningMembers?.()?.includes(context.nodeId) === false;
   }
 
   /** The nodes for which the migration of a service from files waits. */
