@@ -1,4 +1,6 @@
 import { hasMostVotes } from '../../host/authority/fixed-majority.js';
+import { UNLISTED } from '../../host/authority/lease-times.js';
+import { mayBePair, type QuorumRules } from '../../host/durability.js';
 import type { Hello, ServedRing } from '../messages.proto.js';
 import { UNKNOWN_RING_SEQ } from './witnessed-ring.js';
 
@@ -9,6 +11,7 @@ export function lastServed(hellos: Hellos): ServedRing | undefined {
   return latest([...hellos.values()].map(({ history }) => history?.served));
 }
 
+export type LossCounts = Required<Pick<ServedRing, 'acceptedLosses' | 'authorityLosses'>>;
 type RingOrder = Pick<ServedRing, 'seq' | 'acceptedLosses'>;
 
 /** Positive if the first ring has served later. No ring is the earliest. */
@@ -18,11 +21,11 @@ export function compareRings(one: RingOrder | undefined, other: RingOrder | unde
   return (one?.seq ?? 0) - (other?.seq ?? 0);
 }
 
-/** The highest number that these members have recorded. */
-export function acceptedLossesOf(hellos: Hellos): Pick<ServedRing, 'acceptedLosses'> {
-  const { acceptedLosses } =
-    latest([...hellos.values()].flatMap(({ history }) => [history?.witnessed, history?.served])) ?? {};
-  return acceptedLosses === undefined ? {} : { acceptedLosses };
+/** The highest counts that these members have recorded. */
+export function lossCountsOf(hellos: Hellos): LossCounts {
+  const rings = [...hellos.values()].flatMap(({ history }) => [history?.witnessed, history?.served]);
+  const highest = (field: keyof LossCounts): number => Math.max(0, ...rings.map((ring) => ring?.[field] ?? 0));
+  return { acceptedLosses: highest('acceptedLosses'), authorityLosses: highest('authorityLosses') };
 }
 
 /** The last ring that is known to have served, if the members lack its state, or cannot rule out a later one. */
@@ -46,12 +49,12 @@ export function areDispensable(hellos: Hellos): boolean {
  * member of the one before, so only the absent members of the last known ring can have gone on.
  *
  * @param members of the ring, also those that do not run the service
- * @param votes by node; empty without a nodelist
+ * @param rules undefined on a node that knows none
  */
 export function lostRingOf(
   hellos: Hellos,
   members: readonly number[],
-  votes: ReadonlyMap<number, number>,
+  rules: QuorumRules | undefined,
 ): LostRing | undefined {
   const all = [...hellos.values()];
   // An engine without `requireQuorum` does not say how recent its state is.
@@ -65,12 +68,13 @@ export function lostRingOf(
     compareRings(witnessed, served) <= 0 ||
     all.some(({ run }) => witnessed.runs.includes(run)) ||
     isLast(served, hellos);
-  const mayHaveMissedRing = !hasWitnesses(hellos, members, votes);
-  if (hasState && !mayHaveMissedRing) return undefined;
+  const mayHaveMissedRing = !hasWitnesses(hellos, members, rules?.votes ?? new Map());
+  const forgotten = rules === undefined ? [] : partnersOfNewDisks(hellos, members, rules);
+  if (hasState && !mayHaveMissedRing && forgotten.length === 0) return undefined;
 
   const last = hasState && served !== undefined && compareRings(served, witnessed) >= 0 ? served : witnessed;
   const unknown = records.filter(({ isIncomplete }) => isIncomplete === true && mayHaveMissedRing);
-  const absent = [...new Set([last, ...unknown].flatMap((ring) => ring.members))].filter(
+  const absent = [...new Set([...[last, ...unknown].flatMap((ring) => ring.members), ...forgotten])].filter(
     (node) => !hellos.has(node) && !last.left.includes(node),
   );
   const { seq } = witnessed;
@@ -98,7 +102,7 @@ export function isLast(ring: ServedRing | undefined, hellos: Hellos): boolean {
       history !== undefined && history.witnessed?.isIncomplete !== true && compareRings(history.witnessed, ring) <= 0
     );
   };
-  const isGivenUp = (acceptedLossesOf(hellos).acceptedLosses ?? 0) > (ring?.acceptedLosses ?? Infinity);
+  const isGivenUp = lossCountsOf(hellos).acceptedLosses > (ring?.acceptedLosses ?? Infinity);
   return !isGivenUp && ring?.members.every(knowsNoLater) === true;
 }
 
@@ -116,6 +120,24 @@ function hasWitnesses(hellos: Hellos, members: readonly number[], votes: Readonl
     for (const survivor of isOld ? members : (history?.survivors ?? [])) witnesses.add(survivor);
   }
   return hasMostVotes(witnesses, votes) || members.every((node) => witnesses.has(node));
+}
+
+/**
+ * A member without any record may have lost it with its disk. Returns the absent nodes if they would have been a majority with such
+ * members, unless the authority has stored voters, which a new disk cannot deceive.
+ */
+function partnersOfNewDisks(hellos: Hellos, members: readonly number[], rules: QuorumRules): number[] {
+  const { votes, ownVotes, expectedVotes } = rules;
+  const survivors = new Set([...hellos.values()].flatMap(({ history }) => history?.survivors ?? []));
+  const isNew = (node: number): boolean => hellos.get(node)?.history?.hasNoRecord === true && !survivors.has(node);
+  if (rules.disjoint || mayBePair(rules) || !members.some(isNew)) return [];
+  const reliable = members.filter((node) => !isNew(node));
+  if (votes.size === 0) {
+    const isWhole = members.length * ownVotes >= expectedVotes;
+    return isWhole || 2 * reliable.length * ownVotes >= expectedVotes ? [] : [UNLISTED];
+  }
+  const others = [...votes.keys()].filter((node) => !reliable.includes(node));
+  return hasMostVotes(new Set(others), votes) ? others.filter((node) => !members.includes(node)) : [];
 }
 
 /** Of two records of one ring, the later one has seen more engines leave. */

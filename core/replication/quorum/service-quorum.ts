@@ -3,12 +3,13 @@ import type { Condition } from '../../base/conditions.js';
 import type { Fencing } from '../../base/fencing.js';
 import { nodeList } from '../../base/node-list.js';
 import { authorityOf, type Authority } from '../../host/authority/authority.js';
+import { UNLISTED } from '../../host/authority/lease-times.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { REPLICATION } from '../conditions.js';
 import type { History, ServedRing } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
 import type { TransferResult } from '../state-transfer.js';
-import { acceptedLossesOf, areDispensable, lastServed, lostRingOf, type LostRing } from './served-rings.js';
+import { areDispensable, lastServed, lossCountsOf, lostRingOf, type LostRing } from './served-rings.js';
 import { VersionVector, unknownChanges, withoutChanges } from './version-vector.js';
 import { WitnessedRing } from './witnessed-ring.js';
 
@@ -110,7 +111,7 @@ export class ServiceQuorum {
       survivors: [...this.survivors],
       ...(served && { served }),
       ...(acceptedSeq !== undefined && { acceptedSeq }),
-      ...(this.isRequired && { witnessed: this.witnessed.value }),
+      ...(this.isRequired && { witnessed: this.witnessed.value, hasNoRecord: this.witnessed.isMissing }),
     };
   }
 
@@ -236,11 +237,11 @@ export class ServiceQuorum {
         runs,
         left: [],
         isDispensable: areDispensable(hellos),
-        ...acceptedLossesOf(hellos),
+        ...lossCountsOf(hellos),
       },
       nodes: members,
       isUsed: branches.length > 0,
-      lost: lostRingOf(hellos, members, this.votes),
+      lost: lostRingOf(hellos, members, this.context.cluster?.rules()),
       unguarded: nodes.filter((node) => hellos.get(node)!.history?.requiresQuorum !== true),
       hasState: false,
       hasServed: false,
@@ -271,11 +272,6 @@ export class ServiceQuorum {
     this.check();
   }
 
-  /** Empty without a nodelist. */
-  private get votes(): ReadonlyMap<number, number> {
-    return this.context.cluster?.rules().votes ?? new Map<number, number>();
-  }
-
   private get hasStateToKeep(): boolean {
     return this.engine.hasStateToKeep() ?? this.listener.isTouched();
   }
@@ -288,14 +284,14 @@ export class ServiceQuorum {
     const { obstacle } = this.authority;
     if (obstacle !== undefined || awaited.length === 0) return obstacle ?? stored;
     const remedy = `to go on without those changes, run on any member: chorale accept-loss ${engine.name}`;
-    return `${nodeList(awaited)} may have later changes; start or reconnect it, or, ${remedy}`;
+    return `${absentList(awaited)} may have later changes; start or reconnect it, or, ${remedy}`;
   }
 
   /** The absent nodes that may have acknowledged changes which all members lack. */
   private get awaited(): readonly number[] {
     const { ring } = this;
     if (ring?.lost?.hasData !== true || ring.lost.isAccepted || ring.hasServed) return [];
-    const { votes } = this;
+    const votes = this.context.cluster?.rules().votes ?? new Map<number, number>();
     const isListed = (node: number): boolean => votes.size === 0 || votes.has(node);
     // Fencing does not erase a disk, and no member can know whether an absent node has stopped as planned.
     return ring.lost.absent.filter(
@@ -328,8 +324,7 @@ export class ServiceQuorum {
       return this.checkLater();
     }
     if (!ring.hasServed) {
-      const { acceptedLosses = -1 } = authority;
-      if (acceptedLosses > (ring.record.acceptedLosses ?? -1)) ring.record = { ...ring.record, acceptedLosses };
+      this.countLosses(ring);
       this.logLoss(ring);
       this.shareAcknowledgement(ring);
     }
@@ -367,13 +362,21 @@ export class ServiceQuorum {
       this.accept(lost);
   }
 
+  /** The nodes that were given up may have served on a ring with a higher number, and must not count as later when they return. */
+  private countLosses(ring: CurrentRing): void {
+    const { acceptedLosses = 0, authorityLosses: counted = 0 } = ring.record;
+    const authorityLosses = Math.max(counted, this.authority.acceptedLosses ?? 0);
+    const added = authorityLosses - counted + Number(ring.lost?.isAccepted === true);
+    ring.record = { ...ring.record, acceptedLosses: acceptedLosses + added, authorityLosses };
+  }
+
   private logLoss({ lost }: CurrentRing): void {
     if (lost === undefined || !lost.hasData) return;
     const { log, nodeId } = this.context;
     const start = `Service ${this.engine.name} on node ${nodeId} goes on without`;
     const cause = lost.isAccepted ? 'an operator has accepted their loss' : 'it is fenced or removed';
     if (lost.absent.length > 0)
-      log.log('warning', `${start} the last changes of ${nodeList(lost.absent)}, because ${cause}`);
+      log.log('warning', `${start} the last changes of ${absentList(lost.absent)}, because ${cause}`);
     else if (this.listener.snapshots() !== undefined)
       log.log('warning', `${start} its last state, because all nodes that had it have crashed or could not store it`);
   }
@@ -427,4 +430,9 @@ export class ServiceQuorum {
   private readSetting(): void {
     this.isRequired = this.choice === true || this.context.configuration?.get(SETTING) !== 'no';
   }
+}
+
+function absentList(nodes: readonly number[]): string {
+  const known = nodes.filter((node) => node !== UNLISTED);
+  return known.length > 0 ? nodeList(known) : 'an absent node';
 }

@@ -19,6 +19,7 @@ export class WitnessedRing {
   private readonly failureKey: string;
   private hasFailure = false;
   private hasMissedRings = false;
+  private hasFile = true;
 
   constructor(private readonly context: PluginContext) {
     this.key = `node${context.nodeId}.served`;
@@ -29,6 +30,12 @@ export class WitnessedRing {
     return (this.ring ??= this.load());
   }
 
+  /** The disk has no record, not even one of a ring with nothing to lose. So it may be a new disk. */
+  get isMissing(): boolean {
+    this.ring ??= this.load();
+    return !this.hasFile;
+  }
+
   get isStopping(): boolean {
     return this.ending !== undefined;
   }
@@ -37,7 +44,7 @@ export class WitnessedRing {
   set(ring?: ServedRing): void {
     const { value } = this;
     if (ring === undefined) {
-      if (value.members.length > 0) this.save({ ...withoutMembers(value), runs: value.runs });
+      if (value.members.length > 0 || !this.hasFile) this.save({ ...withoutMembers(value), runs: value.runs });
     } else if (ring.seq !== value.seq || ring.isDispensable !== value.isDispensable) this.save(ring);
   }
 
@@ -63,6 +70,7 @@ export class WitnessedRing {
   private save(ring: ServedRing): void {
     this.ring = { ...ring, ...this.ending, left: [] };
     this.context.store.save(this.key, ServedRing.encode(this.ring));
+    this.hasFile = true;
     // The store writes in order, and the record itself now says whether it is complete.
     if (this.ending === undefined) this.noteFailure(false);
     if (this.hasMissedRings) this.context.missedRings?.clear();
@@ -79,6 +87,7 @@ export class WitnessedRing {
     const voters = (): number[] => [...(cluster?.rules().votes.keys() ?? [])];
     try {
       const bytes = store.load(this.key);
+      this.hasFile = bytes !== undefined;
       const ring = bytes === undefined ? NO_RING : ServedRing.decode(bytes);
       this.hasFailure = store.load(this.failureKey)?.length === 0;
       const runners = missedRings?.nodes ?? [];
@@ -105,6 +114,6 @@ export class WitnessedRing {
 }
 
 /** Only the place of the ring in the order. */
-function withoutMembers({ seq, acceptedLosses }: ServedRing): ServedRing {
-  return { ...NO_RING, seq, ...(acceptedLosses !== undefined && { acceptedLosses }) };
+function withoutMembers({ seq, acceptedLosses, authorityLosses = 0 }: ServedRing): ServedRing {
+  return { ...NO_RING, seq, ...(acceptedLosses !== undefined && { acceptedLosses, authorityLosses }) };
 }

@@ -26,6 +26,34 @@ async function readAfter(cluster: StoppingCluster, node: number, release: () => 
 }
 
 describe('a checkpoint', () => {
+  describe('on a node that was cut off, beside one with a new disk', () => {
+    async function outdated(): Promise<StoppingCluster> {
+      const cluster = await written([1, 2, 3]);
+      const { simulated } = cluster;
+      simulated.partition([1], [2, 3]);
+      await write(cluster, 2, 'new');
+      simulated.powerOff(3);
+      simulated.disk(3).clear();
+      await cluster.stop(2);
+      simulated.partition();
+      await cluster.start(3);
+      return cluster;
+    }
+
+    it('waits for the third node', async () => {
+      using cluster = await outdated();
+      expect(await readAfter(cluster, 1, () => cluster.start(2))).to.equal('new');
+    });
+
+    it('keeps a write after an accepted loss, when the third node returns with a snapshot', async () => {
+      using cluster = await outdated();
+      await cluster.acceptLoss(1);
+      await write(cluster, 1, 'newest');
+      await cluster.start(2);
+      expect(await read(cluster, 2)).to.equal('newest');
+    });
+  });
+
   for (const stops of [false, true]) {
     it(`keeps a write after \`fence ack\` when the lost node returns with a snapshot${stops ? ', beside another' : ''}`, async () => {
       const pair = unmanaged(2).replace('corosync_votequorum', '$&\ntwo_node: 1');

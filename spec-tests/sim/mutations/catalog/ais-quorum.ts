@@ -17,7 +17,7 @@ export const aisQuorumMutations: readonly Mutation[] = [
     'stale-ring',
     'a ring waits for later changes',
     GATE,
-    'lostRingOf(hellos, members, this.votes)',
+    'lostRingOf(hellos, members, this.context.cluster?.rules())',
     'undefined',
   ),
   mutation(
