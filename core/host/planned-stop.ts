@@ -47,6 +47,8 @@ export interface StoppingNode {
   readonly log: Logger;
   readonly lastMulticasts: Pick<LastMulticasts, 'wait'>;
   services(): readonly HostedService[];
+  /** From now on, the host itself tells each engine that starts to stop its work. */
+  beginWorkloadStop(): void;
   checkDeparture(departure: Departure): readonly ServiceAnswer[];
 }
 
@@ -104,6 +106,7 @@ export class PlannedStop {
     yield* this.awaitCopies(this.extent === 'rest' ? 0 : STEP_MS);
     const members = this.peers?.running ?? [];
     if (this.extent !== 'rest') {
+      this.node.beginWorkloadStop();
       yield* this.onAllServices((service, done) => service.stopWorkloads(done), stopTimeoutOf);
       this.peers?.announceStop(true);
       yield* this.awaitAnnouncements(beganAt + SIGNAL_SKEW_MS);
