@@ -78,8 +78,8 @@ export interface AuthorityLease {
   readonly exclusiveAt: number;
   /** False if the cluster has never had an epoch, because too few of its nodes run the service. */
   readonly isSupported: boolean;
-  /** @internal See `Authority.acceptedLosses`. */
-  readonly acceptedLosses?: number | undefined;
+  /** @internal See `Authority.lossAcceptedAt`. */
+  readonly lossAcceptedAt?: number | undefined;
   /** @internal This node can tell by itself that no other ring has succeeded its last epoch. */
   readonly isUncontested?: boolean;
   /** @internal The last round's rule relies on leases. This node's own may differ until its quorum device has registered. */

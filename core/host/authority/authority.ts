@@ -29,10 +29,10 @@ export interface Authority {
   /** @internal Two rings can be quorate, and too few nodes can record the voters, as beside Corosync. Only the provider decides then. */
   readonly isUnprotected?: boolean;
   /**
-   * @internal Grows when an operator lets a ring go on without nodes that may have gone on alone. Those share no node with this ring,
-   * so the numbers of the two rings do not tell which is later. Undefined where all quorums share a node.
+   * @internal The wall clock, in milliseconds, when an operator last let this daemon's ring go on without nodes that may have gone on
+   * alone. The members of that ring have the same value. Undefined where all quorums share a node.
    */
-  readonly acceptedLosses?: number | undefined;
+  readonly lossAcceptedAt?: number | undefined;
   /** Calls `listener` when `mayAct`, `mayDecide` or `obstacle` has changed, until the engine stops. The end of a lease has no event. */
   follow(listener: () => void): void;
   /** The quorum provider's own flag, which Corosync's libraries report. Always set without a provider. */

@@ -92,8 +92,8 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
     return this.currentLease;
   }
 
-  get acceptedLosses(): number | undefined {
-    return this.epochs?.lease.acceptedLosses;
+  get lossAcceptedAt(): number | undefined {
+    return this.epochs?.lease.lossAcceptedAt;
   }
 
   get obstacle(): string | undefined {
@@ -249,8 +249,8 @@ class AuthorityView implements Authority {
     return this.node.caveat;
   }
 
-  get acceptedLosses(): number | undefined {
-    return this.node.acceptedLosses;
+  get lossAcceptedAt(): number | undefined {
+    return this.node.lossAcceptedAt;
   }
 
   get isUnprotected(): boolean {

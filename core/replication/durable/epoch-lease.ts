@@ -30,7 +30,7 @@ interface Backing {
 export class EpochLease implements AuthorityLease {
   isSupported = true;
   isInUse = false;
-  acceptedLosses: number | undefined;
+  lossAcceptedAt: number | undefined;
   /** Of the last committed epoch, and of later ones that others may know to be committed. */
   private backings: Backing[] = [];
   /** The lease as it was when its renewal ended. */
@@ -160,7 +160,8 @@ export class EpochLease implements AuthorityLease {
 
   /** The members of this plan may get a lease. */
   private prepare(plan: Plan, lastEpoch: number): void {
-    this.acceptedLosses = plan.start.history.replaces.length;
+    // The revisions jump to the wall clock, in microseconds.
+    if (plan.start.minRevision > 0) this.lossAcceptedAt = Math.floor(plan.start.minRevision / 1000);
     this.pair.decided(plan, plan.last.epoch === lastEpoch);
     const { voters, survivors } = this.backingOf(plan);
     const { votes } = this.cluster.rules();

@@ -11,21 +11,34 @@ export function lastServed(hellos: Hellos): ServedRing | undefined {
   return latest([...hellos.values()].map(({ history }) => history?.served));
 }
 
-export type LossCounts = Required<Pick<ServedRing, 'acceptedLosses' | 'authorityLosses'>>;
-type RingOrder = Pick<ServedRing, 'seq' | 'acceptedLosses'>;
+/** The fields that order the rings. */
+type RingOrder = Pick<ServedRing, 'seq' | 'beganAt' | 'lossAcceptedAt'>;
 
 /** Positive if the first ring has served later. No ring is the earliest. */
 export function compareRings(one: RingOrder | undefined, other: RingOrder | undefined): number {
-  const [losses, otherLosses] = [one?.acceptedLosses, other?.acceptedLosses];
-  if (losses !== undefined && otherLosses !== undefined && losses !== otherLosses) return losses - otherLosses;
-  return (one?.seq ?? 0) - (other?.seq ?? 0);
+  return Number(givesUp(one, other)) - Number(givesUp(other, one)) || (one?.seq ?? 0) - (other?.seq ?? 0);
 }
 
-/** The highest counts that these members have recorded. */
-export function lossCountsOf(hellos: Hellos): LossCounts {
-  const rings = [...hellos.values()].flatMap(({ history }) => [history?.witnessed, history?.served]);
-  const highest = (field: keyof LossCounts): number => Math.max(0, ...rings.map((ring) => ring?.[field] ?? 0));
-  return { acceptedLosses: highest('acceptedLosses'), authorityLosses: highest('authorityLosses') };
+/**
+ * Whether the first ring follows a loss that was accepted after the other had begun. The two may share no node, or only one with a new
+ * disk, so their numbers say nothing. The clocks only have to agree within the time that the operator took.
+ */
+function givesUp(one: RingOrder | undefined, other: RingOrder | undefined): boolean {
+  if (one === undefined || other?.beganAt === undefined || isSameRing(one, other)) return false;
+  return (one.lossAcceptedAt ?? 0) > Math.max(other.beganAt, other.lossAcceptedAt ?? 0);
+}
+
+function isSameRing(one: RingOrder, other: RingOrder): boolean {
+  return one.seq === other.seq && one.beganAt === other.beganAt;
+}
+
+/** The place in the order of the ring with these members, before it serves. */
+export function orderOf(seq: number, hellos: Hellos): RingOrder {
+  const all = [...hellos.values()];
+  const rings = all.flatMap(({ history }) => [history?.witnessed, history?.served]);
+  const lossAcceptedAt = Math.max(0, ...rings.map((ring) => ring?.lossAcceptedAt ?? 0));
+  const beganAt = Math.max(...all.map(({ now = 0 }) => now));
+  return { seq, beganAt, lossAcceptedAt };
 }
 
 /** The last ring that is known to have served, if the members lack its state, or cannot rule out a later one. */
@@ -69,7 +82,7 @@ export function lostRingOf(
     all.some(({ run }) => witnessed.runs.includes(run)) ||
     isLast(served, hellos);
   const mayHaveMissedRing = !hasWitnesses(hellos, members, rules?.votes ?? new Map());
-  const forgotten = rules === undefined ? [] : partnersOfNewDisks(hellos, members, rules);
+  const forgotten = rules === undefined ? [] : partnersOfNewDisks(witnessed, hellos, members, rules);
   if (hasState && !mayHaveMissedRing && forgotten.length === 0) return undefined;
 
   const last = hasState && served !== undefined && compareRings(served, witnessed) >= 0 ? served : witnessed;
@@ -102,7 +115,7 @@ export function isLast(ring: ServedRing | undefined, hellos: Hellos): boolean {
       history !== undefined && history.witnessed?.isIncomplete !== true && compareRings(history.witnessed, ring) <= 0
     );
   };
-  const isGivenUp = lossCountsOf(hellos).acceptedLosses > (ring?.acceptedLosses ?? Infinity);
+  const isGivenUp = [...hellos.values()].some(({ history }) => givesUp(history?.witnessed, ring));
   return !isGivenUp && ring?.members.every(knowsNoLater) === true;
 }
 
@@ -126,12 +139,19 @@ function hasWitnesses(hellos: Hellos, members: readonly number[], votes: Readonl
  * A member without any record may have lost it with its disk. Returns the absent nodes if they would have been a majority with such
  * members, unless the authority has stored voters, which a new disk cannot deceive.
  */
-function partnersOfNewDisks(hellos: Hellos, members: readonly number[], rules: QuorumRules): number[] {
+function partnersOfNewDisks(
+  last: ServedRing,
+  hellos: Hellos,
+  members: readonly number[],
+  rules: QuorumRules,
+): number[] {
   const { votes, ownVotes, expectedVotes } = rules;
   const survivors = new Set([...hellos.values()].flatMap(({ history }) => history?.survivors ?? []));
   const isNew = (node: number): boolean => hellos.get(node)?.history?.hasNoRecord === true && !survivors.has(node);
   if (rules.disjoint || mayBePair(rules) || !members.some(isNew)) return [];
   const reliable = members.filter((node) => !isNew(node));
+  // A successor has a member of that ring.
+  if (last.members.every((node) => reliable.includes(node))) return [];
   if (votes.size === 0) {
     const isWhole = members.length * ownVotes >= expectedVotes;
     return isWhole || 2 * reliable.length * ownVotes >= expectedVotes ? [] : [UNLISTED];

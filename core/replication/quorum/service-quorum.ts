@@ -9,7 +9,7 @@ import { REPLICATION } from '../conditions.js';
 import type { History, ServedRing } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
 import type { TransferResult } from '../state-transfer.js';
-import { areDispensable, lastServed, lossCountsOf, lostRingOf, type LostRing } from './served-rings.js';
+import { areDispensable, lastServed, lostRingOf, orderOf, type LostRing } from './served-rings.js';
 import { VersionVector, unknownChanges, withoutChanges } from './version-vector.js';
 import { WitnessedRing } from './witnessed-ring.js';
 
@@ -31,6 +31,8 @@ export interface Snapshots {
 export interface ServiceQuorumListener {
   /** The last holders store the state at a planned stop. */
   readonly isStored: boolean;
+  /** False for a service that never has anything to keep, whatever a node that has not run it must assume. */
+  readonly mayHaveData: boolean;
   snapshots(): Snapshots | undefined;
   /** The state may have changed since the engine started empty. */
   isTouched(): boolean;
@@ -230,18 +232,18 @@ export class ServiceQuorum {
     if (this.ring === undefined) this.authority.follow(() => this.check());
     const runs = branches[0]?.nodes.map((node) => hellos.get(node)!.run) ?? [];
     const nodes = [...participants.keys()];
+    const lost = lostRingOf(hellos, members, this.context.cluster?.rules());
     this.ring = {
       record: {
-        seq: ringId.seq,
         members: nodes,
         runs,
         left: [],
         isDispensable: areDispensable(hellos),
-        ...lossCountsOf(hellos),
+        ...orderOf(ringId.seq, hellos),
       },
       nodes: members,
       isUsed: branches.length > 0,
-      lost: lostRingOf(hellos, members, this.context.cluster?.rules()),
+      lost: lost && { ...lost, hasData: lost.hasData && this.listener.mayHaveData },
       unguarded: nodes.filter((node) => hellos.get(node)!.history?.requiresQuorum !== true),
       hasState: false,
       hasServed: false,
@@ -324,7 +326,7 @@ export class ServiceQuorum {
       return this.checkLater();
     }
     if (!ring.hasServed) {
-      this.countLosses(ring);
+      this.dateLoss(ring);
       this.logLoss(ring);
       this.shareAcknowledgement(ring);
     }
@@ -363,11 +365,11 @@ export class ServiceQuorum {
   }
 
   /** The nodes that were given up may have served on a ring with a higher number, and must not count as later when they return. */
-  private countLosses(ring: CurrentRing): void {
-    const { acceptedLosses = 0, authorityLosses: counted = 0 } = ring.record;
-    const authorityLosses = Math.max(counted, this.authority.acceptedLosses ?? 0);
-    const added = authorityLosses - counted + Number(ring.lost?.isAccepted === true);
-    ring.record = { ...ring.record, acceptedLosses: acceptedLosses + added, authorityLosses };
+  private dateLoss(ring: CurrentRing): void {
+    const { beganAt = 0, lossAcceptedAt = 0 } = ring.record;
+    // The acceptance of this service's own loss begins a new ring.
+    const own = ring.lost?.isAccepted === true ? beganAt : 0;
+    ring.record = { ...ring.record, lossAcceptedAt: Math.max(lossAcceptedAt, own, this.authority.lossAcceptedAt ?? 0) };
   }
 
   private logLoss({ lost }: CurrentRing): void {

@@ -114,6 +114,6 @@ export class WitnessedRing {
 }
 
 /** Only the place of the ring in the order. */
-function withoutMembers({ seq, acceptedLosses, authorityLosses = 0 }: ServedRing): ServedRing {
-  return { ...NO_RING, seq, ...(acceptedLosses !== undefined && { acceptedLosses, authorityLosses }) };
+function withoutMembers({ seq, beganAt, lossAcceptedAt = 0 }: ServedRing): ServedRing {
+  return { ...NO_RING, seq, ...(beganAt !== undefined && { beganAt, lossAcceptedAt }) };
 }

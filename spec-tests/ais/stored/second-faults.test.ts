@@ -26,6 +26,37 @@ async function readAfter(cluster: StoppingCluster, node: number, release: () => 
 }
 
 describe('a checkpoint', () => {
+  it('is served when the first of two new nodes joins its only holder', async () => {
+    using cluster = await StoppingCluster.of(unmanaged(3));
+    cluster.simulated.machine(1).configuration = unmanaged(1);
+    await cluster.start(1);
+    await write(cluster, 1, 'old');
+    await cluster.reload(1, true);
+    await cluster.start(2);
+    expect(await read(cluster, 2)).to.equal('old');
+  });
+
+  it('outlasts a stop beside a node that alone has recorded an earlier accepted loss', async () => {
+    using cluster = await written([1, 2, 3]);
+    const { simulated } = cluster;
+    await simulated.run(1000);
+    for (const node of [1, 2]) simulated.powerOff(node);
+    await cluster.stop(3);
+    await cluster.start(1, 2);
+    await cluster.acceptLoss(1);
+    await simulated.run(WAIT_MS);
+    simulated.disk(2).trouble = 'hangs';
+    await write(cluster, 1, 'lost with the power');
+    await simulated.run(500);
+    for (const node of [1, 2]) simulated.powerOff(node);
+    simulated.disk(2).trouble = undefined;
+    await cluster.start(2, 3);
+    await write(cluster, 2, 'new');
+    await cluster.stop(2, 3);
+    await cluster.start(1, 2, 3);
+    expect(await read(cluster, 1)).to.equal('new');
+  });
+
   describe('on a node that was cut off, beside one with a new disk', () => {
     async function outdated(): Promise<StoppingCluster> {
       const cluster = await written([1, 2, 3]);
