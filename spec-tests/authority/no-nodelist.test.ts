@@ -50,3 +50,28 @@ describe('the authority of a pair without a nodelist', () => {
     expect(serving()).to.deep.equal([1, 2]);
   });
 });
+
+describe('an emptied node without a nodelist', () => {
+  it('waits for a ring that has yet to notice its crash', async () => {
+    const cluster = await WatchedCluster.create(fileOf(3));
+    const { simulated } = cluster;
+    try {
+      for (const node of [1, 2, 3]) {
+        const file = openaisConfOf({ rule: 'no_provider', size: 3 }, node).replace('10.0.0.', '192.0.2.');
+        simulated.machine(node).configuration = file.replace('totem {', '$&\ntoken: 10000');
+      }
+      await simulated.start();
+      await simulated.run(25_000);
+      expect(await cluster.write(1)).to.equal(true);
+      simulated.powerOff(3);
+      simulated.disk(3).clear();
+      await simulated.run(500);
+      await simulated.start(3);
+      expect(await cluster.write(3, 6000)).to.equal(false);
+      await simulated.run(20_000);
+      expect([await cluster.write(1), await cluster.write(3)]).to.deep.equal([true, true]);
+    } finally {
+      simulated.close();
+    }
+  });
+});

@@ -44,6 +44,11 @@ describe('close()', () => {
       await client.close();
       expect(lock.signal.aborted).to.equal(true);
     },
+    'such a holder that gives a limit': async (client) => {
+      await using lock = await client.lock('a');
+      await client.close({ graceMs: 30_000 });
+      expect(lock.signal.aborted).to.equal(true);
+    },
     'a holder of two locks': async (client) => {
       await using first = await client.lock('a');
       await using second = await client.lock('b');

@@ -77,8 +77,9 @@ export class Shutdown {
     if (timeoutMs < Infinity) limit.start(timeoutMs);
     if (this.tasks.size === 0) this.finish();
     if (!link.isClosed) await this.finishAfterTasks();
-    if (timeoutMs < Infinity) await link.lingered();
-    limit.stop();
+    const lingered = link.lingered().then(() => limit.stop());
+    // A scope that is left awaits this call, so it cannot release its lock first.
+    if (timeoutMs < Infinity && ![...this.tasks].some(({ kind }) => kind === 'scope')) await lingered;
     // The client is closed, so this call only waits.
     return link.linger().finally(release);
   }

@@ -7,7 +7,7 @@ import type { LocalCopy } from './local-copy.js';
 import type { Report } from './messages.proto.js';
 import type { Rounds } from './rounds.js';
 
-/** An empty node that knows of no other one waits so long for a running ring. Totem finds one within a few `merge` intervals. */
+/** An empty node that knows of no other one waits at least so long for a running ring. Totem finds one within a few `merge` intervals. */
 export const LISTENING_MS = 2000;
 
 type Objection = Pick<Report, 'awaited' | 'asking'>;
@@ -91,11 +91,13 @@ export class Founding {
 
   private listen(): void {
     this.mayMissCluster = () => true;
-    const timer = this.copy.context.clock.timer(() => {
+    const { clock, ring } = this.copy.context;
+    const timer = clock.timer(() => {
       this.mayMissCluster = () => false;
       this.review();
     });
-    timer.start(LISTENING_MS);
+    // A ring that still counts this node as a member ignores it until the token is lost.
+    timer.start(Math.max(LISTENING_MS, ring.extensions?.contact?.timeoutMs ?? 0));
   }
 
   /** The stored voters tell a new service that the cluster has other nodes. */

@@ -161,8 +161,10 @@ export class ServiceQuorum {
 
   /** That engine has missed the changes from here on, so its node cannot go on without this one. */
   engineStopped(node: number): void {
-    const { served } = this;
-    if (served === undefined || !this.isOpen || this.witnessed.isStopping) return;
+    const { served, ring } = this;
+    // The provider may count that node out first, so the service need not be open any more.
+    const isServed = ring?.hasServed === true && ring.hasState && !ring.hasEnded;
+    if (served === undefined || !(this.isOpen || isServed) || this.witnessed.isStopping) return;
     this.ring!.record = this.served = { ...this.ring!.record, left: [...served.left, node] };
   }
 

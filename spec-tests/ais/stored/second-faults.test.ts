@@ -26,6 +26,18 @@ async function readAfter(cluster: StoppingCluster, node: number, release: () => 
 }
 
 describe('a checkpoint', () => {
+  for (const seed of [1, 2, 3, 4]) {
+    it(`is served when a new node follows one that has stopped as planned (seed ${seed})`, async () => {
+      using cluster = await StoppingCluster.of(3, seed);
+      await cluster.start(1, 2);
+      await write(cluster, 1, 'old');
+      await cluster.simulated.run(3000);
+      await cluster.stopInTurn(2);
+      await cluster.start(3);
+      expect(cluster.status(1)).to.equal('');
+    });
+  }
+
   it('is served when the first of two new nodes joins its only holder', async () => {
     using cluster = await StoppingCluster.of(unmanaged(3));
     cluster.simulated.machine(1).configuration = unmanaged(1);
