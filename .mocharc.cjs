@@ -21,7 +21,7 @@ const extraFiles = (process.env['CHORALE_EXTRA_FILES'] ?? '').split('\n');
 
 /** The slowest suites start first, so that no worker is left with one at the end. */
 function testFiles() {
-  const files = ['spec-tests/interop', 'spec-tests/sim', 'examples', 'spec-tests'].flatMap((folder) =>
+  const files = ['spec-tests/system/interop', 'spec-tests/system/sim', 'examples', 'spec-tests'].flatMap((folder) =>
     readdirSync(folder, { recursive: true })
       .filter((name) => name.endsWith('.test.ts') && !/(^|\/)(\.|node_modules\/)/.test(name))
       .sort()

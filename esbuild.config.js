@@ -2,7 +2,7 @@
  * Bundles the output of tsc into scripts with a code cache (core/daemon/loader), so that the daemon and `chorale` start faster: Node.js takes about
  * a millisecond per module, and the daemon has 700 including its libraries.
  */
-import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, normalize, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { fileURLToPath } from 'node:url';
@@ -12,22 +12,24 @@ const LIBRARIES = [
   'dist/core/base/ip-bytes.js',
   'dist/core/base/nearest.js',
   'dist/core/base/text-encoding.js',
-  'dist/core/host/container.js',
-  'dist/core/log/winston.js',
+  'dist/core/host/contract/container.js',
+  'dist/core/daemon/log/winston.js',
   'dist/plugins/amf/configuration/jsonc.js',
 ];
 const ENTRIES = 'dist/core/daemon/loader/entries.js';
 const BUNDLE = 'dist/core/daemon/bundle';
 const BENCHMARK = 'dist/bench/ring';
+const THREAD_MODULES = 'dist/core/features/coordination/daemon/threads';
+/** A running daemon of 0.7.0 starts a service's thread from this folder, also after its package has been replaced. */
 const SERVICE_THREAD = 'dist/core/coordination/daemon/threads';
 /** The `WorkerTask`s of the bundled plugins. Each gets a bundle for the thread that runs it. */
 const TASKS = ['dist/plugins/amf/configuration/parse-task.js'];
 /** These create their own nodes or servers, which share no class or state with the daemon's. */
 const OTHER_NODES = [
-  'dist/core/node/node.js',
-  'dist/core/sim/testing.js',
-  'dist/core/journal/index.js',
-  'dist/core/ipc/standalone/index.js',
+  'dist/core/daemon/node/node.js',
+  'dist/core/sdk/testing/testing.js',
+  'dist/core/cli/journal/index.js',
+  'dist/core/daemon/ipc/standalone/index.js',
 ];
 
 /** Only the commands that run from the modules import these: see `needsModules` in core/cli/commands/families.ts. */
@@ -158,12 +160,13 @@ async function bundleCommands() {
 /** A defined service's thread with the SDK, because its calls wait while a thread starts. */
 async function bundleServiceThread() {
   // A handler may test an error against the class that it imports from "chorale".
-  const errors = relative(SERVICE_THREAD, 'dist/core/protocol/cluster-error.js');
+  const errors = relative(SERVICE_THREAD, 'dist/core/client/protocol/cluster-error.js');
   const setup = ({ onResolve }) =>
     onResolve({ filter: /\/cluster-error\.js$/ }, () => ({ path: errors, external: true }));
   await bundleScript('service', setup, {
-    stdin: { contents: "export * from '../../../sdk/index.js'; import './main.js';", resolveDir: SERVICE_THREAD },
+    stdin: { contents: "export * from '../../../../sdk/index.js'; import './main.js';", resolveDir: THREAD_MODULES },
   });
+  cpSync(`${THREAD_MODULES}/start.cjs`, `${SERVICE_THREAD}/start.cjs`);
   // The service imports this module as the SDK.
   const names = Object.keys(await import('./dist/core/sdk/index.js'));
   const contents = `import * as errors from '${errors}';

@@ -8,154 +8,94 @@ const foldersOf = (path) =>
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => name);
 
-// The levels of ARCHITECTURE.md. Each folder of core/ may import itself and the folders listed for it.
+/** The folders of core/, in the order of ARCHITECTURE.md. Each may import itself and the earlier ones. */
+const ORDER = 'base platform totem client host replication services daemon features roles cli sdk'.split(' ');
+const upTo = (folder) => [...ORDER.slice(0, ORDER.indexOf(folder) + 1), 'migrations'];
 
-const foundations = {
-  base: [],
-  platform: ['base'],
-  protocol: ['base', 'platform'],
-  client: ['base', 'platform', 'protocol'],
-};
+/** A program loads these folders with a library, and nothing of the ring or the daemon. */
+const forPrograms = ['base', 'platform', 'client'];
+/** An engine depends on the ring contract in base, never on an implementation of it. */
+const forEngines = ['base', 'client/protocol', 'host', 'replication', 'migrations'];
 
-const ringAndHost = {
-  net: ['base', 'platform'],
-  knet: ['base', 'net'],
-  totem: ['base', 'net'],
-  sync: ['base'],
-  'migrations/nodes': ['base'],
-  // The host depends on the ring contract in base, never on an implementation of it.
-  host: ['base', 'sync', 'protocol', 'migrations/nodes'],
-  node: ['base', 'net', 'totem', 'host', 'protocol', 'sync'],
-  recorder: ['base', 'migrations', 'net', 'totem', 'host', 'node', 'protocol'],
-  ipc: ['base', 'platform', 'protocol', 'host'],
-};
+const services = foldersOf('core/services').map((name) => `services/${name}`);
+const ofServices = (part) => services.map((service) => `${service}/${part}`);
+const libraries = [...forPrograms, ...ofServices('protocol.ts'), ...ofServices('client')];
 
-const buildingBlocks = {
-  replication: ['base', 'sync', 'host', 'protocol', 'migrations'],
-  supervision: ['base'],
-  services: ['base', 'sync', 'host', 'protocol', 'replication'],
-};
-
-const level1 = Object.keys(foundations);
-const upToLevel2 = [...level1, ...Object.keys(ringAndHost)];
-
-const processParts = {
-  state: ['base', 'platform', 'replication', 'migrations'],
-  // Services validate their own configuration sections.
-  config: ['base', 'platform', 'services', 'migrations/files/state-location.ts'],
-  log: ['base', 'platform', 'config', 'protocol'],
-  monitoring: ['base', 'platform', 'protocol', 'net', 'knet', 'host', 'node', 'services', 'config', 'log'],
-  daemon: [...upToLevel2, 'services', 'config', 'log', 'monitoring', 'state', 'migrations'],
-  command: level1,
-};
-
-const upToLevel4 = [...upToLevel2, ...Object.keys({ ...buildingBlocks, ...processParts }), 'migrations'];
-
-/** Level 5. Each feature, and what its engine may import of other features. */
-const features = {
-  satellites: ['migrations/nodes'],
-  rings: ['migrations/nodes'],
-  coordination: ['rings/wide'],
-  management: [],
-  'cluster-map': ['coordination/engine', 'coordination/protocol', 'migrations'],
+/** The imports between the engines of features. */
+const ofOtherFeatures = {
+  coordination: ['features/rings/wide'],
+  'cluster-map': ['features/coordination/engine', 'features/coordination/protocol'],
 };
 
 /** The folders of a feature that are not its engine. */
 const FEATURE_EDGES = ['protocol', 'client', 'daemon', 'cli'];
 const enginesOf = (name) =>
-  foldersOf(`core/${name}`).flatMap((folder) => (FEATURE_EDGES.includes(folder) ? [] : `${name}/${folder}`));
-const ofAllFeatures = (folder) => Object.keys(features).map((name) => `${name}/${folder}`);
-const featureEngines = Object.keys(features).flatMap(enginesOf);
+  foldersOf(`core/features/${name}`).flatMap((folder) =>
+    FEATURE_EDGES.includes(folder) ? [] : `features/${name}/${folder}`,
+  );
 
-function featureLayers([name, ofOthers]) {
-  const [protocol, client, daemon, cli] = FEATURE_EDGES.map((folder) => `${name}/${folder}`);
+function featureLayers(name) {
+  const [protocol, client, daemon, cli] = FEATURE_EDGES.map((folder) => `features/${name}/${folder}`);
   const engines = enginesOf(name);
-  const belowEngines = ['base', 'protocol', 'sync', 'host', ...Object.keys(buildingBlocks), protocol, ...ofOthers];
-  // A gateway runs a second node.
-  const ringOf = (engine) => (engine === 'rings/backbone' ? ['net', 'knet', 'totem', 'node'] : []);
+  const ofOthers = ofOtherFeatures[name] ?? [];
   return [
-    [protocol, level1],
-    [client, [...level1, protocol]],
-    ...engines.map((engine) => [engine, [...belowEngines, 'migrations', ...ringOf(engine), ...engines]]),
-    [daemon, [...upToLevel4, protocol, ...engines]],
-    // "chorale init" and "join" write a node's files before it has a daemon.
-    [
-      cli,
-      [...level1, 'command', 'log/line.ts', protocol, client, ...(name === 'management' ? ['config', 'state'] : [])],
-    ],
+    [protocol, libraries],
+    [client, [...libraries, protocol]],
+    ...engines.map((engine) => [engine, [...forEngines, 'services', protocol, ...engines, ...ofOthers]]),
+    [daemon, [...upTo('daemon'), protocol, ...engines]],
+    [cli, [...libraries, ...ofServices('cli'), protocol, client]],
   ];
 }
 
-const cli = [
-  ...level1,
-  ...['host', 'recorder', 'replication', 'state', 'config', 'log', 'command', 'journal', 'doctor', 'notify', 'cli'],
-  'migrations/files/state-location.ts',
+/** The order, and the folders that get less than it allows. A later entry replaces an earlier one for the same files. */
+const layers = [
+  ...ORDER.map((folder) => [folder, upTo(folder)]),
+  ['base', []],
+  ['platform', ['base']],
+  ['totem', ['base']],
+  ['totem/net', ['base', 'platform']],
+  ['client', forPrograms],
+  ['host', ['base', 'client/protocol', 'migrations/nodes']],
+  ['replication', forEngines],
+  ['services', forEngines],
+  ...ofServices('protocol.ts').map((path) => [path, ['base', 'client/protocol', ...ofServices('protocol.ts')]]),
+  ...ofServices('client').map((path) => [path, libraries]),
+  ...ofServices('cli').map((path) => [path, [...libraries, ...ofServices('cli')]]),
+  ...foldersOf('core/features').flatMap(featureLayers),
+  ['sdk/supervision', ['base']],
+  // A migration knows the stored forms of the code that calls it.
+  ['migrations', upTo('features')],
 ];
 
-/** Levels 6 and 7, and the exceptions. A later entry replaces that of its folder. */
-const programs = {
-  // A migration knows the stored forms of the code that calls it.
-  migrations: ['base', 'protocol', 'replication', ...featureEngines, ...ofAllFeatures('protocol')],
-  roles: [...upToLevel4, ...ofAllFeatures('daemon')],
-  journal: [...level1, 'recorder', 'log', 'roles/replay'],
-  doctor: [...level1, 'net', 'knet', 'config', 'daemon', 'roles'],
-  notify: [...level1, 'log'],
-  sim: [...upToLevel2, 'replication', 'services', ...featureEngines, 'coordination/client', 'coordination/protocol'],
-  sdk: [
-    ...level1,
-    'migrations',
-    'sync',
-    'host',
-    'node',
-    'replication',
-    'supervision',
-    'services',
-    'config',
-    'command',
-    'cli',
-  ],
-  'sdk/index.ts': [...level1, 'host', 'node', 'sdk', 'coordination/defined', 'coordination/protocol'],
-  cli,
-  'cli/commands/families.ts': [...cli, ...ofAllFeatures('cli')],
-  // The commands of plugins push their edits of corosync.conf through it.
-  'cli/commands/edit-cluster-file.ts': [...cli, 'management/cli'],
-  // `chorale/ipc` has the client as well as the server.
-  'ipc/standalone': [...level1, 'host', 'ipc'],
-  'cli/demo': [...cli, 'ipc', ...ofAllFeatures('cli'), ...ofAllFeatures('client')],
-  // The import of the cluster map's old file needs the ring and the durable map.
-  ...Object.fromEntries(
-    ['file', 'import'].map((part) => [
-      `migrations/files/cluster-map-${part}.ts`,
-      ['base', 'protocol', 'host', 'coordination/engine', 'coordination/protocol', 'migrations'],
-    ]),
-  ),
-  'migrations/files/state-location.ts': ['base', 'platform'],
-  'migrations/files/state-move.ts': ['base', 'platform', 'state/lock.ts', 'migrations'],
+/** These files may import more than their folder. */
+const exceptions = {
+  // A gateway runs a second node.
+  'features/rings/backbone': ['totem', 'daemon/node'],
   // The HTTP routes check their input as the client library does.
-  'coordination/daemon/http': [...upToLevel4, 'coordination/protocol', 'coordination/client'],
-  // A test gets the bundle that the command deploys.
-  'sim/service-code.ts': [...level1, 'host', 'coordination/defined', 'coordination/cli'],
-  // These nodes are built from the daemon's parts.
-  'sim/configured': [...upToLevel4, ...featureEngines, ...ofAllFeatures('daemon'), 'roles', 'sim'],
-  // It takes only the types of the directives' names.
-  'services/votequorum': [...buildingBlocks.services, 'services', 'config/directives'],
-  // These files start or replay the daemon.
-  'cli/choraled.ts': ['daemon'],
-  'cli/chorale.ts': ['cli', 'daemon'],
-  'cli/commands/dev.ts': [...cli, 'coordination/cli'],
-  'cli/commands/dev-service.ts': [...cli, 'coordination/cli', 'coordination/daemon'],
-  'cli/commands/replay.ts': [...cli, 'roles/replay'],
+  'features/coordination/daemon/http': ['features/coordination/client'],
+  // "chorale init" and "join" write a node's files before it has a daemon.
+  'features/management/cli': ['daemon/config', 'daemon/state'],
+
+  // Only the following imports run upward.
+  // These three files read the table of directives, for the types of names and of keys.
+  'services/votequorum/options.ts': ['daemon/config/directives'],
+  'services/votequorum/voting.ts': ['daemon/config/directives'],
+  'services/cmap/cli/input.ts': ['daemon/config/cmap-keys.ts'],
+  // This is the root of the daemon's bundle.
   'daemon/loader/entries.ts': ['roles'],
 };
 
-const layers = [
-  ...Object.entries({ ...foundations, ...ringAndHost, ...buildingBlocks, ...processParts }),
-  ...Object.entries(features).flatMap(featureLayers),
-  ...Object.entries(programs),
-];
+for (const [path, more] of Object.entries(exceptions)) {
+  const [folder, allowed] = layers.findLast(([folder]) => `${path}/`.startsWith(`${folder}/`));
+  layers.push([path, [folder, ...allowed, ...more]]);
+}
 
 /** These layers get clock, entropy, store, log and transport by injection, so that the simulator can run them. */
-const pureLayers = ['base', 'knet', 'totem', 'sync', ...Object.keys(buildingBlocks), ...featureEngines];
+const pureLayers = [
+  ...['base', 'totem', 'host/sync', 'replication', 'services', ...foldersOf('core/features').flatMap(enginesOf)],
+  ...['sdk/engine', 'sdk/supervision', 'migrations/{log-rules,snapshots}'],
+];
+const impureParts = ['totem/net', 'services/*/{client,cli}'];
 
 const impureGlobals = [
   'process',
@@ -209,16 +149,16 @@ const mayNamePlugins = [
   // The one list of bundled plugins and service ids.
   'core/base/service-table.ts',
   // cluster.conf has a <cman> element, and the daemon reads it before any plugin is loaded.
-  'core/config/{cluster-conf,convert}/**',
+  'core/daemon/config/{cluster-conf,convert}/**',
   // The files of openais and Corosync 1 switch AMF and cman on with their own directives, and the suite's LDAP schema names cman.
-  'core/config/{openais/**,ldap/assigned-numbers.ts}',
+  'core/daemon/config/{openais/**,ldap/assigned-numbers.ts}',
   // `quorum.provider: quorum_cman` is Corosync's directive. It selects that plugin, and is a released JSON value.
-  'core/config/{directives/other,model,quorum}.ts',
-  'core/cli/commands/quorum/status.ts',
+  'core/daemon/config/{directives/other,model,quorum}.ts',
+  'core/services/quorum/cli/status.ts',
   // The `fencing` section of corosync.conf is translated before any plugin is loaded, and warns if its service is missing.
-  'core/config/fencing.ts',
+  'core/daemon/config/fencing.ts',
   // cman_tool starts the daemon, and passes its settings and a status pipe in CMAN_* environment variables.
-  'core/config/{resolve,sources/join,sources/default}.ts',
+  'core/daemon/config/{resolve,sources/join,sources/default}.ts',
   'core/daemon/process/{options,start-report}.ts',
 ];
 
@@ -246,13 +186,13 @@ const mayExitAtOnce = [
   'core/cli/choraled.ts',
   // The pipe is closed, the user insists, or the parser of the command line must not return.
   'core/cli/main.ts',
-  'spec-tests/sim/harness/command/main.ts',
+  'spec-tests/support/sim/command/main.ts',
   // Threads, whose messages arrive anyway.
   'core/{daemon/leases/main,roles/embedded-main}.ts',
   // A restart must not wait for descendants that keep a descriptor open. Every message that counts is acknowledged.
-  'core/client/sam/supervisor.ts',
+  'core/services/sam/client/supervisor.ts',
   // It prints nothing.
-  'spec-tests/ipc/libqb/raise-sigbus.ts',
+  'spec-tests/core/daemon/ipc/libqb/raise-sigbus.ts',
 ];
 
 /** Output can be lost at both ends of a pipe: `process.exit` drops what is queued, and `exit` can come before the last data. */
@@ -300,7 +240,7 @@ function mayImport(path, allowed) {
 
 export default tseslint.config(
   {
-    ignores: ['dist/**', 'coverage/**', 'node_modules/**', 'native/build/**', '**/*.proto.ts', 'spec-tests/*/.*/**'],
+    ignores: ['dist/**', 'coverage/**', 'node_modules/**', 'native/build/**', '**/*.proto.ts', 'spec-tests/**/.*/**'],
   },
   ...tseslint.configs.strict,
   {
@@ -317,7 +257,7 @@ export default tseslint.config(
   // The manual quotes the examples, and the released programs never change.
   { ignores: ['examples/**'], rules: { 'no-duplicate-imports': 'error' } },
   { plugins: { chorale } },
-  // A new folder needs an entry in the tables.
+  // A new folder needs a place in the order.
   mayImport('core', ['core/base']),
   ...layers.map(([path, others]) =>
     mayImport(
@@ -329,7 +269,8 @@ export default tseslint.config(
   // The quorum disk's process reads the daemon's configuration as any client does.
   mayImport('plugins/cman/qdisk/cli/settings.ts', ['plugins/cman', 'chorale/sdk', 'chorale/cmap']),
   {
-    files: [...pureLayers, 'sdk/engine', 'migrations/{log-rules,snapshots}'].map((path) => `core/${path}/**`),
+    files: pureLayers.map((path) => `core/${path}/**`),
+    ignores: impureParts.map((path) => `core/${path}/**`),
     rules: pure,
   },
   { files: ['plugins/*/**'], ignores: pluginClientsAndCommands, rules: pure },
@@ -341,7 +282,7 @@ export default tseslint.config(
   { ignores: mayExitAtOnce, rules: { 'chorale/no-lost-output': 'error' } },
   {
     files: ['spec-tests/**'],
-    ignores: ['**/*.long.ts', 'spec-tests/long/**', 'spec-tests/support/commands.ts'],
+    ignores: ['**/*.long.ts', 'spec-tests/support/long/**', 'spec-tests/support/commands.ts'],
     rules: {
       'no-restricted-imports': [
         'error',

@@ -6,8 +6,8 @@
 import { spawn } from 'node:child_process';
 import { Command } from 'commander';
 import { flushAndExit } from '../core/platform/process-end.js';
-import { afterDeath, DEATHS, type Death } from '../spec-tests/interop/deaths.js';
-import { Lab, type Daemon, type Kind } from '../spec-tests/interop/lab.js';
+import { afterDeath, DEATHS, type Death } from '../spec-tests/system/interop/deaths.js';
+import { Lab, type Daemon, type Kind } from '../spec-tests/system/interop/lab.js';
 import { numbers } from './ais/command.js';
 import { wholeNumber } from './whole-number.js';
 

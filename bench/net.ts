@@ -6,8 +6,8 @@ import { Command, Option } from 'commander';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { openTransport } from '../core/net/open-transport.js';
-import type { FrameBatch, Transport } from '../core/net/transport.js';
+import { openTransport } from '../core/totem/net/open-transport.js';
+import type { FrameBatch, Transport } from '../core/totem/net/transport.js';
 import { endOf } from '../core/platform/child-end.js';
 
 const FRAME_BYTES = 1400;

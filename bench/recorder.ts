@@ -11,11 +11,11 @@ import type { Store } from '../core/base/store.js';
 import { freePort } from '../core/platform/free-port.js';
 import { nodeClock } from '../core/platform/node-clock.js';
 import { NodeEntropy } from '../core/platform/node-entropy.js';
-import { ChoraleNode, type NodeBindings } from '../core/node/node.js';
+import { ChoraleNode, type NodeBindings } from '../core/daemon/node/node.js';
 import { flushAndExit } from '../core/platform/process-end.js';
-import { FlightRecorder } from '../core/recorder/flight-recorder.js';
-import { RecordedNode } from '../core/recorder/recorded-node.js';
-import { openTransport } from '../core/net/open-transport.js';
+import { FlightRecorder } from '../core/daemon/recorder/flight-recorder.js';
+import { RecordedNode } from '../core/daemon/recorder/recorded-node.js';
+import { openTransport } from '../core/totem/net/open-transport.js';
 import { loadPlugin, type LoadGenerator } from '../spec-tests/support/load-generator.js';
 
 type Kind = 'none' | 'recording' | 'full';

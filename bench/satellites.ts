@@ -10,14 +10,14 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { silentLogger } from '../core/base/logger.js';
 import { satelliteKey, masterKey } from '../core/base/satellite-keys.js';
-import { openCpg, type CpgClient } from '../core/client/cpg/index.js';
+import { openCpg, type CpgClient } from '../core/services/cpg/client/index.js';
 import { freePort } from '../core/platform/free-port.js';
 import { NodeEntropy } from '../core/platform/node-entropy.js';
 import { nodeClock } from '../core/platform/node-clock.js';
 import { NodeStreams } from '../core/platform/node-streams.js';
 import { sodiumCipher } from '../core/platform/sodium-cipher.js';
-import { Reason, RingFn, processBody } from '../core/protocol/cpg.js';
-import { Satellite } from '../core/satellites/satellite/satellite.js';
+import { Reason, RingFn, processBody } from '../core/services/cpg/protocol.js';
+import { Satellite } from '../core/features/satellites/satellite/satellite.js';
 import { GROUP, Receiver } from './satellites/receiver.js';
 
 const CHORALED = fileURLToPath(new URL('../dist/core/cli/choraled.js', import.meta.url));

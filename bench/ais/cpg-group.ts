@@ -1,4 +1,4 @@
-import { openCpg } from '../../core/client/cpg/index.js';
+import { openCpg } from '../../core/services/cpg/client/index.js';
 import type { LoopbackRing } from './loopback.js';
 import type { Load } from './measure.js';
 

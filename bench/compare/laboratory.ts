@@ -95,7 +95,7 @@ export class Laboratory {
     const compile = (program: string, source: string): void => {
       execFileSync('cc', ['-O2', '-o', program, inCheckout(source), '-lcpg', '-lpthread', '-lm'], { stdio: 'inherit' });
     };
-    compile(this.client, 'spec-tests/lab/cpg-bench.c');
+    compile(this.client, 'spec-tests/support/lab/cpg-bench.c');
     compile(this.reply, 'bench/cpg/reply.c');
     compile(this.member, 'bench/cpg/member.c');
     compile(this.offered, 'bench/cpg/offered.c');

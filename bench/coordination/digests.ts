@@ -1,6 +1,6 @@
-import { connect } from '../../core/coordination/client/index.js';
+import { connect } from '../../core/features/coordination/client/index.js';
 import { DigestReader } from '../../core/replication/durable/digest.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import { SimulatedCluster } from '../../core/sdk/testing/cluster.js';
 
 const VALUE = 'x'.repeat(100);
 const SIZES = [1000, 4000, 100_000];

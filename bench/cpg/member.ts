@@ -5,7 +5,7 @@
  */
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
-import { openCpg, type CpgMessageEvent } from '../../core/client/cpg/index.js';
+import { openCpg, type CpgMessageEvent } from '../../core/services/cpg/client/index.js';
 
 const FLOOD = 0;
 const LAST = 1;

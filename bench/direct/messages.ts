@@ -2,7 +2,7 @@
  * The TypeScript equivalent of messages.c: `answer`, or `ask NODE SIZE COUNT`, which prints one line per round trip and then the CPU
  * time, in nanoseconds.
  */
-import { openDirect } from '../../core/client/direct/index.js';
+import { openDirect } from '../../core/services/direct/client/index.js';
 
 const [what, ...words] = process.argv.slice(2);
 const direct = await openDirect('bench-ts');

@@ -49,7 +49,7 @@ export class DaemonProcess {
     const script = [
       `hostname n${host}`,
       `mount --bind ${runDirectory} /run`,
-      `${inCheckout('spec-tests/lab/own-state')} ${state}`,
+      `${inCheckout('spec-tests/support/lab/own-state')} ${state}`,
       // A killed daemon leaks its clients' shared memory; a private tmpfs disappears with the last process.
       'mount -t tmpfs tmpfs /dev/shm',
       // A system service lacks this variable, with which Node.js would read every certificate at start-up.

@@ -30,14 +30,14 @@ export class LoopbackHosts implements Hosts {
   }
 }
 
-/** The laboratory's hosts: network namespaces on one bridge, made by `spec-tests/lab/netlab`. Needs root. */
+/** The laboratory's hosts: network namespaces on one bridge, made by `spec-tests/support/lab/netlab`. Needs root. */
 export class NetlabHosts implements Hosts {
   readonly kind = 'netlab';
   readonly network = '10.77.0.0';
   readonly netlab: string;
 
   constructor(count: number) {
-    this.netlab = inCheckout('spec-tests/lab/netlab');
+    this.netlab = inCheckout('spec-tests/support/lab/netlab');
     if (process.getuid?.() !== 0) {
       throw new Error('network namespaces need root: run this as root, or with --loopback (Chorale only)');
     }

@@ -1,9 +1,9 @@
 import { nodeClock } from '../../core/platform/node-clock.js';
-import { RingFn, multicastHead, nameField } from '../../core/protocol/cpg.js';
-import { EntryType, type Entry } from '../../core/satellites/link/entries.js';
-import { readMessage } from '../../core/satellites/link/group-entries.js';
-import { Outgoing } from '../../core/satellites/satellite/outgoing.js';
-import type { Satellite } from '../../core/satellites/satellite/satellite.js';
+import { RingFn, multicastHead, nameField } from '../../core/services/cpg/protocol.js';
+import { EntryType, type Entry } from '../../core/features/satellites/link/entries.js';
+import { readMessage } from '../../core/features/satellites/link/group-entries.js';
+import { Outgoing } from '../../core/features/satellites/satellite/outgoing.js';
+import type { Satellite } from '../../core/features/satellites/satellite/satellite.js';
 
 /** The group that all receivers join. */
 export const GROUP = nameField(new TextEncoder().encode('bench'));

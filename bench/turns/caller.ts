@@ -1,6 +1,6 @@
 import { CsErrorCode } from '../../core/base/errors.js';
-import { EventReader, RequestWriter, type Codec, type Operation } from '../../core/protocol/operations.js';
-import type { ServiceConnection } from '../../core/protocol/service-connection.js';
+import { EventReader, RequestWriter, type Codec, type Operation } from '../../core/client/protocol/operations.js';
+import type { ServiceConnection } from '../../core/client/protocol/service-connection.js';
 
 /** A message with the default of each field that is not given. */
 export function filled<T>(codec: Codec<T>, fields: Partial<T>): T {

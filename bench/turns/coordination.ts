@@ -1,15 +1,19 @@
-import { openCmap } from '../../core/client/cmap/index.js';
+import { openCmap } from '../../core/services/cmap/client/index.js';
 import type { SessionClient } from '../../core/client/session/session-client.js';
-import { HASH_LENGTHS, KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
-import type { Idempotency } from '../../core/coordination/protocol/idempotency.proto.js';
-import { LockOperations as Locks, MAX_CLAIMS } from '../../core/coordination/protocol/locks.js';
-import { MAX_STEPS, MapOperations as Keys } from '../../core/coordination/protocol/map.js';
-import { Action, Step } from '../../core/coordination/protocol/map.proto.js';
-import { NEXT_MEMBERS } from '../../core/coordination/protocol/members.js';
-import { MAX_IDLE_WORKERS, MAX_JOBS, QueueOperations as Jobs } from '../../core/coordination/protocol/queues.js';
-import { MAX_TOPICS, Topics } from '../../core/coordination/protocol/topics.js';
-import { MAX_VALUE_BYTES, encodeValue } from '../../core/coordination/protocol/values.js';
-import type { SessionOperation } from '../../core/protocol/sessions.js';
+import { HASH_LENGTHS, KeyedOperations } from '../../core/features/coordination/protocol/idempotency.js';
+import type { Idempotency } from '../../core/features/coordination/protocol/idempotency.proto.js';
+import { LockOperations as Locks, MAX_CLAIMS } from '../../core/features/coordination/protocol/locks.js';
+import { MAX_STEPS, MapOperations as Keys } from '../../core/features/coordination/protocol/map.js';
+import { Action, Step } from '../../core/features/coordination/protocol/map.proto.js';
+import { NEXT_MEMBERS } from '../../core/features/coordination/protocol/members.js';
+import {
+  MAX_IDLE_WORKERS,
+  MAX_JOBS,
+  QueueOperations as Jobs,
+} from '../../core/features/coordination/protocol/queues.js';
+import { MAX_TOPICS, Topics } from '../../core/features/coordination/protocol/topics.js';
+import { MAX_VALUE_BYTES, encodeValue } from '../../core/features/coordination/protocol/values.js';
+import type { SessionOperation } from '../../core/client/protocol/sessions.js';
 import { filled } from './caller.js';
 import {
   AT_ONCE,

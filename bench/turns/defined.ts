@@ -1,9 +1,13 @@
 import { fileURLToPath } from 'node:url';
 import type { SessionClient } from '../../core/client/session/session-client.js';
-import { DefinedOperations as Defined, hashOf, invocationOf } from '../../core/coordination/protocol/defined.js';
-import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
-import { MAX_STEPS } from '../../core/coordination/protocol/map.js';
-import { decodeValue, encodeValue } from '../../core/coordination/protocol/values.js';
+import {
+  DefinedOperations as Defined,
+  hashOf,
+  invocationOf,
+} from '../../core/features/coordination/protocol/defined.js';
+import { KeyedOperations } from '../../core/features/coordination/protocol/idempotency.js';
+import { MAX_STEPS } from '../../core/features/coordination/protocol/map.js';
+import { decodeValue, encodeValue } from '../../core/features/coordination/protocol/values.js';
 import { call, useAllKeys } from './coordination.js';
 import { DUMP, MEMBERSHIP, STATUS, atOnce, fill, row, times, until, type Scenario } from './row.js';
 

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Operations as Fence } from '../../plugins/fence/operations.js';
-import type { FencedBy } from '../../plugins/fence/state.js';
+import type { FencedBy } from '../../plugins/fence/domain/state.js';
 import type { FenceStatus } from '../../plugins/fence/status.js';
 import type { Caller } from './caller.js';
 import type { Rig } from './rig.js';

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { connect } from 'chorale';
 import type { ControlClient } from '../../core/client/control-client.js';
 import { askDeployments } from '../../core/client/deployments.js';
-import { CHUNK_BYTES, MAX_BUNDLE_BYTES, type DeploymentRequest } from '../../core/protocol/deployment.js';
-import { MAX_TOKENS } from '../../core/protocol/management.js';
-import { openRings } from '../../core/rings/client/index.js';
-import { openSatellites } from '../../core/satellites/client/index.js';
+import { CHUNK_BYTES, MAX_BUNDLE_BYTES, type DeploymentRequest } from '../../core/client/protocol/deployment.js';
+import { MAX_TOKENS } from '../../core/client/protocol/management.js';
+import { openRings } from '../../core/features/rings/client/index.js';
+import { openSatellites } from '../../core/features/satellites/client/index.js';
 import type { Rig } from './rig.js';
 import { atOnce, range, row, section, type Scenario } from './row.js';
 

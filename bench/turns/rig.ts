@@ -8,7 +8,7 @@ import { connect } from '../../core/client/connect.js';
 import { ControlClient } from '../../core/client/control-client.js';
 import { sessionBindings } from '../../core/client/session/daemon-bindings.js';
 import { SessionClient } from '../../core/client/session/session-client.js';
-import { removeLeftovers } from '../../core/ipc/directories.js';
+import { removeLeftovers } from '../../core/daemon/ipc/directories.js';
 import { freePort } from '../../core/platform/free-port.js';
 import { addressOf, temporaryDirectory } from '../../core/platform/loopback-layout.js';
 import { Caller } from './caller.js';

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { connect } from '../../core/client/connect.js';
-import { CpgClient } from '../../core/client/cpg/client.js';
+import { CpgClient } from '../../core/services/cpg/client/client.js';
 import { nodeClock } from '../../core/platform/node-clock.js';
-import { responseBody } from '../../core/protocol/client-message.js';
-import { FRAGMENT_LIMIT, RequestId } from '../../core/protocol/cpg.js';
-import { request, type Packet } from '../../core/protocol/packet.js';
+import { responseBody } from '../../core/client/protocol/client-message.js';
+import { FRAGMENT_LIMIT, RequestId } from '../../core/services/cpg/protocol.js';
+import { request, type Packet } from '../../core/client/protocol/packet.js';
 import type { Rig } from './rig.js';
 import { atOnce, bytes } from './row.js';
 

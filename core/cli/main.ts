@@ -1,13 +1,13 @@
 import { CommanderError } from 'commander';
-import type { CommandIo } from '../command/command-io.js';
-import { CommandError } from '../command/context.js';
-import { CommandExit } from '../command/exit-codes.js';
+import type { CommandIo } from '../client/command/command-io.js';
+import { CommandError } from '../client/command/context.js';
+import { CommandExit } from '../client/command/exit-codes.js';
 import { flushAndExit } from '../platform/process-end.js';
-import { refusalOf } from '../protocol/refusals.js';
+import { refusalOf } from '../client/protocol/refusals.js';
 import { exitsAfterAction } from './commands/exit-after-action.js';
 import { checkPlatform, loadFamilies } from './commands/families.js';
 import { choraleProgram } from './commands/program.js';
-import { styleFor } from '../command/style.js';
+import { styleFor } from '../client/command/style.js';
 import { messageOf } from '../base/errors.js';
 
 export { needsModules } from './commands/families.js';

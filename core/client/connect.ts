@@ -2,10 +2,10 @@ import type { Clock } from '../base/clock.js';
 import { CsError, isStarting } from '../base/errors.js';
 import { optionalNative } from '../platform/native.js';
 import { nodeClock } from '../platform/node-clock.js';
-import { CONTROL_SERVICE } from '../protocol/control.js';
-import type { ServiceConnection } from '../protocol/service-connection.js';
+import { CONTROL_SERVICE } from './protocol/control.js';
+import type { ServiceConnection } from './protocol/service-connection.js';
 import { connectLibqb } from './libqb/connect.js';
-import { socketName } from '../protocol/libqb/names.js';
+import { socketName } from './protocol/libqb/names.js';
 import { defaultDaemonPath } from './default-daemon.js';
 import { connectStream } from './stream/connect.js';
 

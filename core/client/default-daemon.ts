@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { optionalNative } from '../platform/native.js';
-import { DEFAULT_RUN_DIRECTORY, developmentPath, hasHostNames, socketName } from '../protocol/libqb/names.js';
-import { instancePath } from '../protocol/socket-path.js';
-import { streamPath } from '../protocol/stream.js';
+import { DEFAULT_RUN_DIRECTORY, developmentPath, hasHostNames, socketName } from './protocol/libqb/names.js';
+import { instancePath } from './protocol/socket-path.js';
+import { streamPath } from './protocol/stream.js';
 import { hasReached, userAt } from './libqb/connect.js';
 
 /**

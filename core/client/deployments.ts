@@ -1,4 +1,4 @@
-import type { DeploymentReply, DeploymentRequest } from '../protocol/deployment.js';
+import type { DeploymentReply, DeploymentRequest } from './protocol/deployment.js';
 import type { ControlClient } from './control-client.js';
 
 /** Changes or lists the deployed services. It is no method of the client, whose types are public. */

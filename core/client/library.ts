@@ -6,19 +6,19 @@
  */
 
 // Operations, shared by library and engine
-export { Nothing, jsonCodec, local, notice, ordered } from '../protocol/operations.js';
-export type { Codec, Notice, Operation, OrderedOptions } from '../protocol/operations.js';
+export { Nothing, jsonCodec, local, notice, ordered } from './protocol/operations.js';
+export type { Codec, Notice, Operation, OrderedOptions } from './protocol/operations.js';
 
 export { SERVICE_IDS, USER_SERVICE_IDS } from '../base/service-table.js';
 
 // SA Forum AIS
-export { SaError, SaErrorCode, invalid } from '../protocol/ais/error.js';
-export type { SaErrorName, SaErrorNumber } from '../protocol/ais/error.js';
-export { SA_MAX_NAME_LENGTH, keyBytes, nameBytes, nameKey, nameText } from '../protocol/ais/name.js';
-export type { SaName } from '../protocol/ais/name.js';
-export * from '../protocol/ais/time.js';
-export { A_01_01, B_01_01, SaVersionError, formatVersion, negotiateVersion } from '../protocol/ais/version.js';
-export type { SaVersion } from '../protocol/ais/version.js';
+export { SaError, SaErrorCode, invalid } from './protocol/ais/error.js';
+export type { SaErrorName, SaErrorNumber } from './protocol/ais/error.js';
+export { SA_MAX_NAME_LENGTH, keyBytes, nameBytes, nameKey, nameText } from './protocol/ais/name.js';
+export type { SaName } from './protocol/ais/name.js';
+export * from './protocol/ais/time.js';
+export { A_01_01, B_01_01, SaVersionError, formatVersion, negotiateVersion } from './protocol/ais/version.js';
+export type { SaVersion } from './protocol/ais/version.js';
 export { HandleDatabase, HandleType, badHandle } from '../client/ais/handles.js';
 export { CallbackQueue, DispatchFlags } from '../client/ais/dispatch.js';
 export type { QueueOptions, SelectionObject } from '../client/ais/dispatch.js';
@@ -49,7 +49,7 @@ export { flushAndExit } from '../platform/process-end.js';
 
 // Connections and errors
 export { CsError, CsErrorCode, attempt, messageOf } from '../base/errors.js';
-export type { ServiceConnection } from '../protocol/service-connection.js';
+export type { ServiceConnection } from './protocol/service-connection.js';
 export {
   REQUEST_HEADER_BYTES,
   RESPONSE_HEADER_BYTES,
@@ -57,9 +57,9 @@ export {
   requestMessage,
   responseBody,
   responseMessage,
-} from '../protocol/client-message.js';
+} from './protocol/client-message.js';
 export { connect } from '../client/connect.js';
 export type { ConnectOptions } from '../client/connect.js';
-export { socketPath } from '../protocol/socket-path.js';
+export { socketPath } from './protocol/socket-path.js';
 export { ControlClient } from '../client/control-client.js';
 export { MalformedMessage, MessageView } from '../base/message-view.js';

@@ -1,5 +1,5 @@
 import { CsError, CsErrorCode } from '../base/errors.js';
-import type { ServiceConnection } from '../protocol/service-connection.js';
+import type { ServiceConnection } from './protocol/service-connection.js';
 import { abortable } from './service-client.js';
 
 /** Keeps the multicasts that have to wait in call order. */

@@ -1,11 +1,11 @@
 import { deferred } from '../base/deferred.js';
 import type { Clock } from '../base/clock.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
-import { lostConnection } from '../protocol/connection-errors.js';
+import { lostConnection } from './protocol/connection-errors.js';
 import { MessageView } from '../base/message-view.js';
-import type { ServiceConnection } from '../protocol/service-connection.js';
+import type { ServiceConnection } from './protocol/service-connection.js';
 import { EventStream, reasonOf, type StreamOwner } from './event-stream.js';
-import { RESPONSE_HEADER, Track } from '../protocol/packet.js';
+import { RESPONSE_HEADER, Track } from './protocol/packet.js';
 
 export interface ServiceClientOptions {
   /** Times the retries while the service is busy. */

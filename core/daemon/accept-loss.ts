@@ -1,8 +1,8 @@
-import type { Durability } from '../host/durability.js';
+import type { Durability } from '../host/contract/durability.js';
 import type { HostedService } from '../host/hosted-service.js';
-import { inMemoryReplicaOf } from '../host/in-memory-replica.js';
-import type { PluginHost } from '../host/plugin-host.js';
-import { DEPLOYMENTS } from '../protocol/deployment.js';
+import { inMemoryReplicaOf } from '../host/contract/in-memory-replica.js';
+import type { PluginHost } from '../host/loading/plugin-host.js';
+import { DEPLOYMENTS } from '../client/protocol/deployment.js';
 
 type DurableService = HostedService & { readonly durability: Durability };
 

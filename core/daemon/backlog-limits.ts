@@ -1,6 +1,6 @@
-import type { ClusterConfig } from '../config/model.js';
+import type { ClusterConfig } from './config/model.js';
 import { BacklogPool, type BacklogLimits } from '../host/queues/client-backlog.js';
-import type { ChoraleNode } from '../node/node.js';
+import type { ChoraleNode } from './node/node.js';
 import { freeBlock } from '../platform/free-block.js';
 import { memorySize } from '../platform/memory-size.js';
 

@@ -1,5 +1,5 @@
-import type { ClusterConfig } from '../config/model.js';
-import type { Claimant } from '../state/ownership.js';
+import type { ClusterConfig } from './config/model.js';
+import type { Claimant } from './state/ownership.js';
 
 /** The daemon of this configuration, as the user of its state directory. */
 export function claimantOf({ system, totem, localNode, nodes, satellite, entries }: ClusterConfig): Claimant {

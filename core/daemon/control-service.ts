@@ -1,21 +1,21 @@
 import { jsonInSteps } from '../base/json-in-steps.js';
 import type { Steps } from '../base/turns.js';
 import { jsonReplacer } from '../base/plain-json.js';
-import { bodyOf } from '../protocol/packet.js';
-import { CONTROL_SERVICE, ControlRequest, type DurableState } from '../protocol/control.js';
-import { responseMessage } from '../protocol/client-message.js';
+import { bodyOf } from '../client/protocol/packet.js';
+import { CONTROL_SERVICE, ControlRequest, type DurableState } from '../client/protocol/control.js';
+import { responseMessage } from '../client/protocol/client-message.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { Logger } from '../base/logger.js';
 import { printable } from '../base/printable.js';
-import { logAdministrative } from '../host/request-rights.js';
+import { logAdministrative } from '../host/clients/request-rights.js';
 import type { MessageView } from '../base/message-view.js';
-import type { RepairOptions } from '../host/durability.js';
-import { LocalService } from '../host/local-service.js';
-import type { NodeStatus } from '../protocol/node-status.js';
-import type { Client } from '../host/service-engine.js';
+import type { RepairOptions } from '../host/contract/durability.js';
+import { LocalService } from '../host/clients/local-service.js';
+import type { NodeStatus } from '../client/protocol/node-status.js';
+import type { Client } from '../host/contract/service-engine.js';
 import { Inbox } from '../host/turns/inbox.js';
-import { operatorTurns } from '../monitoring/overview/operator-turns.js';
+import { operatorTurns } from './monitoring/overview/operator-turns.js';
 import {
   DumpReply,
   LeaveRequest,
@@ -34,13 +34,13 @@ import {
   ServiceRequest,
   StatusReply,
   TextReply,
-} from '../protocol/control.proto.js';
-import type { DeploymentReply, DeploymentRequest } from '../protocol/deployment.js';
-import type { ListQuery, ListView } from '../protocol/lists.js';
-import type { MaintenanceReply, MaintenanceRequest } from '../protocol/maintenance.js';
-import type { ManageRequest, RotationReply, RotationRequest } from '../protocol/management.js';
-import type { LogPage, Overview } from '../protocol/overview.js';
-import { refusalOf, type RefusalCode } from '../protocol/refusals.js';
+} from '../client/protocol/control.proto.js';
+import type { DeploymentReply, DeploymentRequest } from '../client/protocol/deployment.js';
+import type { ListQuery, ListView } from '../client/protocol/lists.js';
+import type { MaintenanceReply, MaintenanceRequest } from '../client/protocol/maintenance.js';
+import type { ManageRequest, RotationReply, RotationRequest } from '../client/protocol/management.js';
+import type { LogPage, Overview } from '../client/protocol/overview.js';
+import { refusalOf, type RefusalCode } from '../client/protocol/refusals.js';
 import { LongResponses } from './long-responses.js';
 
 export interface ControlCaller extends Pick<Client, 'uid' | 'pid'> {

@@ -1,6 +1,6 @@
-import type { RepairOptions } from '../host/durability.js';
-import { inMemoryReplicaOf } from '../host/in-memory-replica.js';
-import type { PluginHost } from '../host/plugin-host.js';
+import type { RepairOptions } from '../host/contract/durability.js';
+import { inMemoryReplicaOf } from '../host/contract/in-memory-replica.js';
+import type { PluginHost } from '../host/loading/plugin-host.js';
 import { durableService } from './accept-loss.js';
 
 const OLD_SDK = 'the plugin brings the SDK of 0.7.0; update its dependency on chorale';

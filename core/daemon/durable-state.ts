@@ -1,7 +1,7 @@
 import type { HostedService } from '../host/hosted-service.js';
-import type { PluginHost } from '../host/plugin-host.js';
-import type { DurableState } from '../protocol/control.js';
-import { DEPLOYMENTS } from '../protocol/deployment.js';
+import type { PluginHost } from '../host/loading/plugin-host.js';
+import type { DurableState } from '../client/protocol/control.js';
+import { DEPLOYMENTS } from '../client/protocol/deployment.js';
 
 export type CurrentIndices = Required<Pick<DurableState, 'services' | 'missing'>>;
 

@@ -1,20 +1,20 @@
-import type { UncaughtError } from '../host/errors.js';
+import type { UncaughtError } from '../host/contract/errors.js';
 import { ALL_GAINED_PARTS, type GainedParts } from '../migrations/files/recordings.js';
 import type { Grant } from '../base/grant.js';
 import type { Logger } from '../base/logger.js';
 import { CLUSTER_DOCUMENT_KEY } from '../base/cluster-document.js';
 import { maskedSetting, shownText } from '../base/passwords.js';
-import type { LinkAddress } from '../config/host-names.js';
-import type { ClusterConfig, ServiceConfig } from '../config/model.js';
+import type { LinkAddress } from './config/host-names.js';
+import type { ClusterConfig, ServiceConfig } from './config/model.js';
 import { nodeClock } from '../platform/node-clock.js';
 import { messageOf } from '../base/errors.js';
-import { FlightRecorder } from '../recorder/flight-recorder.js';
-import { RINGS_SERVICE, CONTROL_SERVICE } from '../protocol/control.js';
-import type { DeploymentCommand } from '../protocol/deployment.js';
-import type { NodeOptions } from '../node/node-options.js';
+import { FlightRecorder } from './recorder/flight-recorder.js';
+import { RINGS_SERVICE, CONTROL_SERVICE } from '../client/protocol/control.js';
+import type { DeploymentCommand } from '../client/protocol/deployment.js';
+import type { NodeOptions } from './node/node-options.js';
 import type { OutsideEvent } from './capabilities/event-ports.js';
 import type { KeyId } from '../services/cfg/index.js';
-import type { FrameMemory } from '../net/frame-memory.js';
+import type { FrameMemory } from '../totem/net/frame-memory.js';
 import { packageVersion } from '../platform/version.js';
 
 /** The data from which a replay rebuilds the daemon's node. */

@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs';
 import type { Logger } from '../base/logger.js';
-import type { ClusterConfig } from '../config/model.js';
-import { ExitCode, StartError } from '../host/errors.js';
+import type { ClusterConfig } from './config/model.js';
+import { ExitCode, StartError } from '../host/contract/errors.js';
 import { messageOf } from '../base/errors.js';
-import type { ChoraleNode } from '../node/node.js';
+import type { ChoraleNode } from './node/node.js';
 import { cpus } from '../platform/cpus.js';
-import { CONTROL_SERVICE } from '../protocol/control.js';
-import { socketName } from '../protocol/libqb/names.js';
-import type { AuthorizationRules } from '../ipc/authorization.js';
-import { LibqbServer, NAME_IN_USE } from '../ipc/server.js';
-import { prepareDirectory } from '../protocol/socket-path.js';
+import { CONTROL_SERVICE } from '../client/protocol/control.js';
+import { socketName } from '../client/protocol/libqb/names.js';
+import type { AuthorizationRules } from './ipc/authorization.js';
+import { LibqbServer, NAME_IN_USE } from './ipc/server.js';
+import { prepareDirectory } from '../client/protocol/socket-path.js';
 import { backlogPoolOf } from './backlog-limits.js';
 
 export interface LibqbDependencies {

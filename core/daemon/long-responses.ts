@@ -1,9 +1,9 @@
 import { BELOW_WRAP, nextNumber } from '../base/counters.js';
 import { CsError, CsErrorCode } from '../base/errors.js';
-import type { Client } from '../host/service-engine.js';
-import { MAX_CLIENT_MESSAGE_BYTES, RESPONSE_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
-import { ControlRequest } from '../protocol/control.js';
-import { LongResponse } from '../protocol/control.proto.js';
+import type { Client } from '../host/contract/service-engine.js';
+import { MAX_CLIENT_MESSAGE_BYTES, RESPONSE_HEADER_BYTES, responseMessage } from '../client/protocol/client-message.js';
+import { ControlRequest } from '../client/protocol/control.js';
+import { LongResponse } from '../client/protocol/control.proto.js';
 
 const PART_BYTES = 128 * 1024;
 /** For each client, which may never fetch them. */

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { levelOf, type Feature } from '../base/features.js';
-import type { ChoraleNode } from '../node/node.js';
+import type { ChoraleNode } from './node/node.js';
 
 const POLL_MS = 20;
 

@@ -2,11 +2,11 @@ import type { Clock, Timer } from '../base/clock.js';
 import { messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { Logger } from '../base/logger.js';
-import { canonicalAddress, familyOf, scopeOf, withoutZone } from '../config/addresses.js';
-import type { Environment } from '../config/environment.js';
-import { addressOn, namedAddresses, type LinkAddress, type NamedAddress } from '../config/host-names.js';
-import type { ClusterConfig } from '../config/model.js';
-import { isLocalAddress } from '../config/node-addresses.js';
+import { canonicalAddress, familyOf, scopeOf, withoutZone } from './config/addresses.js';
+import type { Environment } from './config/environment.js';
+import { addressOn, namedAddresses, type LinkAddress, type NamedAddress } from './config/host-names.js';
+import type { ClusterConfig } from './config/model.js';
+import { isLocalAddress } from './config/node-addresses.js';
 
 const CHECK_MS = 1000;
 /** Two names with one address get it in turns, each long enough for a link to come up. */

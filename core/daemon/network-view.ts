@@ -1,6 +1,6 @@
 import { CsErrorCode } from '../base/errors.js';
 import { ipBytes } from '../base/ip-bytes.js';
-import type { NodeConfig } from '../config/model.js';
+import type { NodeConfig } from './config/model.js';
 import type { CfgNetwork, NodeLinks, OwnLink } from '../services/cfg/index.js';
 import type { LinkReadings } from './machine/machine-store.js';
 import { payloadBytesOf } from './node-options.js';

@@ -1,10 +1,10 @@
 import { isIPv6 } from 'node:net';
-import type { ClusterConfig, NodeConfig, TotemConfig } from '../config/model.js';
-import type { NodeOptions } from '../node/node-options.js';
+import type { ClusterConfig, NodeConfig, TotemConfig } from './config/model.js';
+import type { NodeOptions } from './node/node-options.js';
 import { OWN_CIPHER_BYTES } from './encryption/key-ring.js';
-import { IPV6_EXTRA_BYTES, type TransportOptions } from '../net/options.js';
-import type { Peer } from '../net/transport.js';
-import type { FailureDetectorOptions } from '../net/failure-detector/options.js';
+import { IPV6_EXTRA_BYTES, type TransportOptions } from '../totem/net/options.js';
+import type { Peer } from '../totem/net/transport.js';
+import type { FailureDetectorOptions } from '../totem/net/failure-detector/options.js';
 import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../totem/srp/parameters.js';
 import { MCAST_OVERHEAD } from '../totem/wire/mcast.js';
 

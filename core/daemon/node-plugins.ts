@@ -1,15 +1,15 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { removedPluginSettings } from '../config/effective.js';
-import type { ClusterConfig, ServiceConfig } from '../config/model.js';
-import { DEPLOYMENTS } from '../protocol/deployment.js';
-import { DEFINITION } from '../protocol/sessions.js';
-import type { RepairOptions, Upgrade } from '../host/durability.js';
-import { inMemoryReplicaOf } from '../host/in-memory-replica.js';
+import { removedPluginSettings } from './config/effective.js';
+import type { ClusterConfig, ServiceConfig } from './config/model.js';
+import { DEPLOYMENTS } from '../client/protocol/deployment.js';
+import { DEFINITION } from '../client/protocol/sessions.js';
+import type { RepairOptions, Upgrade } from '../host/contract/durability.js';
+import { inMemoryReplicaOf } from '../host/contract/in-memory-replica.js';
 import { attempt } from '../base/errors.js';
-import type { PluginImporter } from '../host/import-plugin.js';
-import { locatePlugin } from '../host/locate-plugin.js';
+import type { PluginImporter } from '../host/loading/import-plugin.js';
+import { locatePlugin } from '../host/loading/locate-plugin.js';
 import {
   abridged,
   lossesOfChange,
@@ -17,10 +17,10 @@ import {
   lossesOfUnload,
   mayHaveLosses,
   type NextSettings,
-} from '../host/losses.js';
-import type { Plugin } from '../host/plugin.js';
-import { describePlugin, type LoadRequest } from '../host/plugin-instance.js';
-import { keepingStates, statesToKeep } from '../host/restart-state.js';
+} from '../host/contract/losses.js';
+import type { Plugin } from '../host/contract/plugin.js';
+import { describePlugin, type LoadRequest } from '../host/loading/plugin-instance.js';
+import { keepingStates, statesToKeep } from '../host/loading/restart-state.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
 import { bundledNameOf } from '../base/service-table.js';
 import { repairState, skipEntry } from './durable-repair.js';

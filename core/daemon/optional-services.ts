@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
 import { attempt, messageOf } from '../base/errors.js';
-import type { ClusterConfig, ServiceConfig } from '../config/model.js';
-import { ExitCode, StartError } from '../host/errors.js';
-import { locatePlugin } from '../host/locate-plugin.js';
+import type { ClusterConfig, ServiceConfig } from './config/model.js';
+import { ExitCode, StartError } from '../host/contract/errors.js';
+import { locatePlugin } from '../host/loading/locate-plugin.js';
 
 /** A configured service without which the node has started. */
 export interface LeftOutService {

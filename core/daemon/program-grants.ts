@@ -1,7 +1,7 @@
 import { CsError } from '../base/errors.js';
 import type { Grant } from '../base/grant.js';
-import { localUserId, thisHost } from '../config/host.js';
-import type { ServiceEngine } from '../host/service-engine.js';
+import { localUserId, thisHost } from './config/host.js';
+import type { ServiceEngine } from '../host/contract/service-engine.js';
 
 /** The time after which a user's id is looked up again. */
 const REFRESH_MS = 10_000;

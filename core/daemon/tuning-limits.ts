@@ -1,7 +1,7 @@
-import type { ClusterConfig } from '../config/model.js';
+import type { ClusterConfig } from './config/model.js';
 import type { TuningLimits } from '../base/ring.js';
-import { framePoolOf } from '../net/frame-pool.js';
-import type { Transport } from '../net/transport.js';
+import { framePoolOf } from '../totem/net/frame-pool.js';
+import type { Transport } from '../totem/net/transport.js';
 
 /** A larger window gains nothing on small rings; on large ones each member needs its share (core/totem/performance.md). */
 const MAX_SMALL_RING_WINDOW = 160;

@@ -1,6 +1,6 @@
 import { rethrowViolation } from '../base/invariant.js';
 import { toByteParts } from '../base/bytes.js';
-import { REQUEST_HEADER } from '../protocol/packet.js';
+import { REQUEST_HEADER } from '../client/protocol/packet.js';
 import type { Clock } from '../base/clock.js';
 import { RateLimit } from '../base/log-limits.js';
 import { levelOf, type Feature } from '../base/features.js';
@@ -18,8 +18,13 @@ import {
 import { FIRST_NAMED_SERVICE_ID, SHARED_SERVICE_ID } from '../base/service-table.js';
 import { CausalLog, type LogOwner } from './causal/causal-log.js';
 import { CausalOrder } from './causal/causal-order.js';
-import { SERVICE_ID_LIMIT, ringExtension, type ServiceRing, type ServiceRingExtensions } from './service-engine.js';
-import type { ServiceList } from '../sync/messages.js';
+import {
+  SERVICE_ID_LIMIT,
+  ringExtension,
+  type ServiceRing,
+  type ServiceRingExtensions,
+} from './contract/service-engine.js';
+import type { ServiceList } from './sync/messages.js';
 import type { Inbox, RingView } from './turns/inbox.js';
 
 /** The offset of the size field in the message header. */

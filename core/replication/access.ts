@@ -1,5 +1,5 @@
 import type { Machine } from '../base/machine.js';
-import { SaError } from '../protocol/ais/error.js';
+import { SaError } from '../client/protocol/ais/error.js';
 import type { OrderedContext } from './engine-types.js';
 
 /** Whether a user is root, or the one that the daemon runs as. */

@@ -1,6 +1,6 @@
 import type { RingId } from '../base/ring.js';
 import type { NoPromise } from '../base/synchronous.js';
-import { SaError, SaErrorCode } from '../protocol/ais/error.js';
+import { SaError, SaErrorCode } from '../client/protocol/ais/error.js';
 import type { OwnerId } from './owner.js';
 import type { LATER } from './replicated-engine.js';
 import type { Participant } from './state-transfer.js';

@@ -1,8 +1,8 @@
 import { nodeList } from '../base/node-list.js';
 import { sameRing } from '../base/ring.js';
 import type { Steps, TurnQueue } from '../base/turns.js';
-import type { DepartureAnswer } from '../host/departure.js';
-import type { PluginContext } from '../host/plugin.js';
+import type { DepartureAnswer } from '../host/contract/departure.js';
+import type { PluginContext } from '../host/contract/plugin.js';
 import { turnsOf } from '../host/turns/scheduler.js';
 import type { Backlog } from './backlog.js';
 import type { Expiries } from './expiries.js';

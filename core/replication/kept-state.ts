@@ -3,7 +3,7 @@ import { attempt } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { MessageView } from '../base/message-view.js';
 import type { Steps } from '../base/turns.js';
-import { bodyOf } from '../protocol/packet.js';
+import { bodyOf } from '../client/protocol/packet.js';
 import type { QuorateRing } from './branch-order.js';
 import { Fn } from './engine-wire.js';
 import { Gone, Hello, type Divergence, type History } from './messages.proto.js';

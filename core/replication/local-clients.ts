@@ -1,7 +1,7 @@
 import { concat } from '../base/bytes.js';
 import { CsError, messageOf } from '../base/errors.js';
-import type { Client } from '../host/service-engine.js';
-import { SaError, SaErrorCode, type SaErrorName } from '../protocol/ais/error.js';
+import type { Client } from '../host/contract/service-engine.js';
+import { SaError, SaErrorCode, type SaErrorName } from '../client/protocol/ais/error.js';
 import {
   EventWriter,
   MAX_REPLY_BYTES,
@@ -10,7 +10,7 @@ import {
   partsOf,
   type Codec,
   type Notice,
-} from '../protocol/operations.js';
+} from '../client/protocol/operations.js';
 import type { Refusal, ReplyTo } from './engine-types.js';
 import { ownerId, type OwnerId } from './owner.js';
 

@@ -1,8 +1,8 @@
 import type { Guarantee, MessageReceiver } from '../base/ring.js';
 import type { Steps } from '../base/turns.js';
-import type { Client, ServiceRing } from '../host/service-engine.js';
-import type { Codec } from '../protocol/operations.js';
-import type { SyncParticipant } from '../sync/participant.js';
+import type { Client, ServiceRing } from '../host/contract/service-engine.js';
+import type { Codec } from '../client/protocol/operations.js';
+import type { SyncParticipant } from '../host/sync/participant.js';
 import type { Activation } from './engine-types.js';
 import type { Expiries, ExpiriesOptions } from './expiries.js';
 import type { LocalClients } from './local-clients.js';

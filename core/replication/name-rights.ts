@@ -1,6 +1,6 @@
 import { allows, denial, type NameRight } from '../base/grant.js';
-import type { Client } from '../host/service-engine.js';
-import { SaError } from '../protocol/ais/error.js';
+import type { Client } from '../host/contract/service-engine.js';
+import { SaError } from '../client/protocol/ais/error.js';
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 

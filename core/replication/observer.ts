@@ -1,6 +1,6 @@
-import type { ServiceEngine } from '../host/service-engine.js';
+import type { ServiceEngine } from '../host/contract/service-engine.js';
 import type { Turns } from '../base/turns.js';
-import type { Codec } from '../protocol/operations.js';
+import type { Codec } from '../client/protocol/operations.js';
 import type { EnginePort, ReplicationMode } from './mode.js';
 import type { OwnerId } from './owner.js';
 import type { LogLimits } from './storage/durable-log.js';

@@ -3,11 +3,11 @@ import type { Clock } from '../base/clock.js';
 import type { Condition } from '../base/conditions.js';
 import { messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
-import { REPLICA_CHECK } from '../host/departure.js';
-import { DURABILITY, type Durability } from '../host/durability.js';
-import { IN_MEMORY_REPLICA } from '../host/in-memory-replica.js';
-import type { PluginContext } from '../host/plugin.js';
-import type { PluginMachine } from '../host/plugin-machine.js';
+import { REPLICA_CHECK } from '../host/contract/departure.js';
+import { DURABILITY, type Durability } from '../host/contract/durability.js';
+import { IN_MEMORY_REPLICA } from '../host/contract/in-memory-replica.js';
+import type { PluginContext } from '../host/contract/plugin.js';
+import type { PluginMachine } from '../host/contract/plugin-machine.js';
 import {
   PINS_CLIENTS,
   RequestPostponed,
@@ -16,14 +16,14 @@ import {
   type RequestHandler,
   type ServiceEngine,
   type ServiceRing,
-} from '../host/service-engine.js';
-import type { SyncParticipant } from '../sync/participant.js';
+} from '../host/contract/service-engine.js';
+import type { SyncParticipant } from '../host/sync/participant.js';
 import { Guarantee, type MessageReceiver, type RingId } from '../base/ring.js';
 import { isThirdPartyId } from '../base/service-table.js';
 import { synchronous, type NoPromise, type Synchronous } from '../base/synchronous.js';
 import { oneStep, type Turns, type Steps } from '../base/turns.js';
 import { turnsOf } from '../host/turns/scheduler.js';
-import { SaError, type SaErrorName } from '../protocol/ais/error.js';
+import { SaError, type SaErrorName } from '../client/protocol/ais/error.js';
 import {
   callOf,
   refuseAsyncOperation,
@@ -32,7 +32,7 @@ import {
   type Codec,
   type Notice,
   type Operation,
-} from '../protocol/operations.js';
+} from '../client/protocol/operations.js';
 import { DURABLE, DurableMode } from './durable/mode.js';
 import {
   refusalOf,

@@ -1,7 +1,7 @@
 import type { Fencing } from '../base/fencing.js';
 import { formatRingId, type RingId } from '../base/ring.js';
 import { authorityOf } from '../host/authority/authority.js';
-import type { PluginContext } from '../host/plugin.js';
+import type { PluginContext } from '../host/contract/plugin.js';
 import type { QuorateRing } from './branch-order.js';
 import type { CopyCheck } from './comparison/copy-check.js';
 import type { StateRank } from './kept-state.js';

@@ -1,4 +1,4 @@
-import type { PluginContext } from '../host/plugin.js';
+import type { PluginContext } from '../host/contract/plugin.js';
 
 /** Interval between log lines about a transfer that is still running. */
 const PROGRESS_INTERVAL_MS = 5000;

@@ -1,11 +1,11 @@
 import { statSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { messageOf } from '../base/errors.js';
-import type { ClusterConfig } from '../config/model.js';
-import { importContained } from '../coordination/daemon/threads/import.js';
-import { ExitCode, StartError } from '../host/errors.js';
-import type { ChoraleNode, NodeBindings } from '../node/node.js';
-import { socketPath } from '../protocol/socket-path.js';
+import type { ClusterConfig } from '../daemon/config/model.js';
+import { importContained } from '../features/coordination/daemon/threads/import.js';
+import { ExitCode, StartError } from '../host/contract/errors.js';
+import type { ChoraleNode, NodeBindings } from '../daemon/node/node.js';
+import { socketPath } from '../client/protocol/socket-path.js';
 import { KeyRing } from '../daemon/encryption/key-ring.js';
 import { checkClientSockets } from '../daemon/libqb-server.js';
 import { importAtStart, importServices, type ImportedServices } from '../daemon/node-plugins.js';

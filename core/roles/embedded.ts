@@ -1,5 +1,5 @@
-import type { ClusterConfig } from '../config/model.js';
-import { deploymentPart, developmentDeploymentPart } from '../coordination/daemon/deployment/part.js';
+import type { ClusterConfig } from '../daemon/config/model.js';
+import { deploymentPart, developmentDeploymentPart } from '../features/coordination/daemon/deployment/part.js';
 import { expectedVotesPart } from '../daemon/embedded/expected-votes.js';
 import { openAloneTransport } from '../daemon/node-transport.js';
 import { callSamplerPart } from '../daemon/parts/call-sampler.js';
@@ -10,7 +10,7 @@ import { definePart, type PartDefinition } from '../daemon/parts/part.js';
 import { peerStatesPart } from '../daemon/parts/peer-states.js';
 import { streamPart } from '../daemon/parts/stream.js';
 import { optionalNative } from '../platform/native.js';
-import type { EmbeddedSettings } from '../protocol/embedded.js';
+import type { EmbeddedSettings } from '../client/protocol/embedded.js';
 import { ringNode, ringServices, ringServicesPart } from './ring-node.js';
 import type { Role } from '../daemon/parts/role.js';
 

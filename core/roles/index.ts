@@ -1,4 +1,4 @@
-import type { ClusterConfig } from '../config/model.js';
+import type { ClusterConfig } from '../daemon/config/model.js';
 import { ringNode } from './ring-node.js';
 import type { Role } from '../daemon/parts/role.js';
 import { isSatellite, satellite } from './satellite.js';

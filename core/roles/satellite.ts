@@ -1,6 +1,6 @@
-import type { ClusterConfig } from '../config/model.js';
-import { httpApiPart } from '../coordination/daemon/http/part.js';
-import { satellitePart, sectionOf } from '../satellites/daemon/satellite-part.js';
+import type { ClusterConfig } from '../daemon/config/model.js';
+import { httpApiPart } from '../features/coordination/daemon/http/part.js';
+import { satellitePart, sectionOf } from '../features/satellites/daemon/satellite-part.js';
 import { openAloneTransport } from '../daemon/node-transport.js';
 import { accessPart } from '../daemon/parts/access.js';
 import { callSamplerPart } from '../daemon/parts/call-sampler.js';

@@ -15,12 +15,12 @@
 
 export * from './engine/index.js';
 export * from '../client/library.js';
-export { ContainerModule, inject, injectable, postConstruct, preDestroy } from '../host/container.js';
+export { ContainerModule, inject, injectable, postConstruct, preDestroy } from '../host/contract/container.js';
 
-export { PermanentError, defineEffect } from '../coordination/protocol/effect.js';
-export type { Effect, EffectContext, EffectLimits, StoredResult } from '../coordination/protocol/effect.js';
-export { defineService } from '../coordination/defined/define.js';
-export type { Service } from '../coordination/defined/define.js';
+export { PermanentError, defineEffect } from '../features/coordination/protocol/effect.js';
+export type { Effect, EffectContext, EffectLimits, StoredResult } from '../features/coordination/protocol/effect.js';
+export { defineService } from '../features/coordination/defined/define.js';
+export type { Service } from '../features/coordination/defined/define.js';
 export type {
   FullContext,
   ServiceContext,
@@ -31,13 +31,13 @@ export type {
   ServiceReadContext,
   ServiceStore,
   ServiceTimer,
-} from '../coordination/protocol/definition.js';
+} from '../features/coordination/protocol/definition.js';
 
 // Embedding a node
-export { ChoraleNode } from '../node/node.js';
-export type { NodeBindings } from '../node/node.js';
-export type { NodeOptions } from '../node/node-options.js';
-export type { NodeRates, NodeState, NodeStatus } from '../protocol/node-status.js';
-export type { PluginStatus } from '../protocol/node-status.js';
-export type { LoadRequest } from '../host/plugin-instance.js';
-export { StartError } from '../host/errors.js';
+export { ChoraleNode } from '../daemon/node/node.js';
+export type { NodeBindings } from '../daemon/node/node.js';
+export type { NodeOptions } from '../daemon/node/node-options.js';
+export type { NodeRates, NodeState, NodeStatus } from '../client/protocol/node-status.js';
+export type { PluginStatus } from '../client/protocol/node-status.js';
+export type { LoadRequest } from '../host/loading/plugin-instance.js';
+export { StartError } from '../host/contract/errors.js';

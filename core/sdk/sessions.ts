@@ -6,8 +6,8 @@
  */
 
 // Operations, shared by client and engine
-export { ClusterError, Nothing, Raw, broadcast, change, notice, query, read } from '../protocol/sessions.js';
-export type { Codec, Notice, SessionOperation } from '../protocol/sessions.js';
+export { ClusterError, Nothing, Raw, broadcast, change, notice, query, read } from '../client/protocol/sessions.js';
+export type { Codec, Notice, SessionOperation } from '../client/protocol/sessions.js';
 
 // The engine
 export { LATER } from '../replication/replicated-engine.js';

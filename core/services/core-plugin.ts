@@ -1,4 +1,4 @@
-import { definePlugin, type Plugin } from '../host/plugin.js';
+import { definePlugin, type Plugin } from '../host/contract/plugin.js';
 
 /** The manifest of a service that is part of the daemon, and so has no name or version of its own. */
 export function corePlugin(

@@ -2,9 +2,9 @@ import { CsErrorCode } from '../base/errors.js';
 import { isPowerOfTwo } from '../base/log-limits.js';
 import type { Logger } from '../base/logger.js';
 import { MalformedMessage, type MessageView } from '../base/message-view.js';
-import type { Client, RequestHandler } from '../host/service-engine.js';
+import type { Client, RequestHandler } from '../host/contract/service-engine.js';
 import type { MessageReceiver } from '../base/ring.js';
-import { response } from '../protocol/packet.js';
+import { response } from '../client/protocol/packet.js';
 
 /**
  * Counts the messages and requests that an engine rejected. It logs only the first, second, fourth and so on, so that a flood cannot

@@ -2,8 +2,8 @@
 // @busy
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { makeLibraries } from '../../spec-tests/ais/c-build.js';
-import { TestCluster } from '../../spec-tests/cli/processes.js';
+import { makeLibraries } from '../../spec-tests/plugins/ais/c-build.js';
+import { TestCluster } from '../../spec-tests/core/cli/processes.js';
 import { execFileSync, spawnSync } from '../../spec-tests/support/commands.js';
 import { eventually } from '../../spec-tests/support/wait.js';
 

@@ -4,10 +4,10 @@ import { expect } from 'chai';
 import { parse } from 'jsonc-parser';
 import amfPlugin from 'chorale/amf';
 import { tableRows } from '../../packaging/man/tables.js';
-import { AmfCluster } from '../../spec-tests/ais/amf/cluster.js';
-import { AmfMachine } from '../../spec-tests/ais/amf/machine.js';
-import { AisCluster } from '../../spec-tests/ais/cluster.js';
-import { sectionOf } from '../../spec-tests/docs/pages.js';
+import { AmfCluster } from '../../spec-tests/plugins/amf/cluster.js';
+import { AmfMachine } from '../../spec-tests/plugins/amf/machine.js';
+import { AisCluster } from '../../spec-tests/plugins/ais/cluster.js';
+import { sectionOf } from '../../spec-tests/system/docs/pages.js';
 
 const MODELS = join(import.meta.dirname, 'models');
 const NODES = [1, 2, 3];

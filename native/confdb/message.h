@@ -1,4 +1,4 @@
-/* The numbers and the message of core/protocol/confdb.ts. */
+/* The numbers and the message of core/services/confdb/protocol.ts. */
 #pragma once
 
 #include "instance.h"

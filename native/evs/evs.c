@@ -1,4 +1,4 @@
-/* libevs. The numbers and messages are those of core/protocol/evs.ts. */
+/* libevs. The numbers and messages are those of core/services/evs/protocol.ts. */
 #include "evs.h"
 
 #include <stdlib.h>

@@ -24,7 +24,7 @@ enum {
 
 enum channel { REQUESTS, RESPONSES, EVENTS, CHANNELS };
 
-/* core/protocol/libqb/handshake.ts. */
+/* core/client/protocol/libqb/handshake.ts. */
 struct offer {
     _Alignas(8) int32_t id, size, error, type;
     uint32_t max_message;

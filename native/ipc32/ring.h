@@ -1,4 +1,4 @@
-/* One of libqb's ring buffers in the layout of a 64-bit daemon (core/protocol/libqb/layout.ts). Errors are negative errno values. */
+/* One of libqb's ring buffers in the layout of a 64-bit daemon (core/client/protocol/libqb/layout.ts). Errors are negative errno values. */
 #pragma once
 
 #include <stdint.h>

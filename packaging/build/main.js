@@ -34,7 +34,7 @@ function copyPages() {
   const pages = ['examples', 'plugins'].flatMap((folder) =>
     readdirSync(folder).map((name) => `${folder}/${name}/page.js`),
   );
-  for (const path of ['core/monitoring/http/page', ...pages.filter(existsSync)])
+  for (const path of ['core/daemon/monitoring/http/page', ...pages.filter(existsSync)])
     cpSync(path, `dist/${path}`, { recursive: true });
 }
 

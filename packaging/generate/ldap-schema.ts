@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { ATTRIBUTE_NUMBERS, ELEMENT_NUMBERS, SUITE_OID } from '../../core/config/ldap/assigned-numbers.js';
-import { ELEMENT_CLASSES } from '../../core/config/ldap/classes.js';
-import { ATTRIBUTE, ELEMENT, ENTRY_CLASS, POSITION, ldapNameOf } from '../../core/config/ldap/names.js';
+import { ATTRIBUTE_NUMBERS, ELEMENT_NUMBERS, SUITE_OID } from '../../core/daemon/config/ldap/assigned-numbers.js';
+import { ELEMENT_CLASSES } from '../../core/daemon/config/ldap/classes.js';
+import { ATTRIBUTE, ELEMENT, ENTRY_CLASS, POSITION, ldapNameOf } from '../../core/daemon/config/ldap/names.js';
 
 /** An object identifier that is derived from a UUID needs no registration (ITU-T X.667). */
 const OWN_OID = '2.25.10079929596018845035636865715462256778';

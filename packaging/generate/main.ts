@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { generateCodec } from '../../core/cli/proto.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const FOLDERS = ['core', 'plugins', 'examples', 'spec-tests/ipc', 'spec-tests/sdk'];
+const FOLDERS = ['core', 'plugins', 'examples', 'spec-tests/core/daemon/ipc', 'spec-tests/core/sdk'];
 
 /** An unchanged file keeps its modification time, which make and the tests' loader compare with their output. */
 function update(path: string, text: string): void {

@@ -5,7 +5,7 @@ import {
   rulesFrom,
   type ElementRule,
   type ValueRule,
-} from '../../core/config/cluster-conf/schema.js';
+} from '../../core/daemon/config/cluster-conf/schema.js';
 
 type Lines = readonly string[];
 

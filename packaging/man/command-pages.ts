@@ -1,4 +1,4 @@
-import { EXIT_MEANINGS } from '../../core/command/exit-codes.js';
+import { EXIT_MEANINGS } from '../../core/client/command/exit-codes.js';
 import type { CommandNode, OptionNode } from '../../core/cli/completion/tree.js';
 import { EXAMPLES } from './examples.js';
 import { ManualPage } from './roff.js';

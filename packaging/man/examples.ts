@@ -1,4 +1,4 @@
-import type { Example } from '../../core/command/options.js';
+import type { Example } from '../../core/client/command/options.js';
 
 /** Examples for the manual pages of the built-in commands. */
 export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {

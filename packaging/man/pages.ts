@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { loadFamilies } from '../../core/cli/commands/families.js';
 import { choraleProgram } from '../../core/cli/commands/program.js';
-import { plainStyle } from '../../core/command/style.js';
+import { plainStyle } from '../../core/client/command/style.js';
 import { commandTree } from '../../core/cli/completion/tree.js';
 import { packageVersion } from '../../core/platform/version.js';
 import { commandPages } from './command-pages.js';

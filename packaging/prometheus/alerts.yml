@@ -1,4 +1,4 @@
-# Generated from the tables of conditions by "npx tsx spec-tests/conditions/write.ts".
+# Generated from the tables of conditions by "npx tsx spec-tests/core/daemon/monitoring/write.ts".
 # Each code is an alert of its own, with the labels "code" and "severity". That includes the codes of your plugins.
 groups:
   - name: chorale

@@ -10,7 +10,7 @@ import {
 import type { Port } from './agents/plugs.js';
 import type { PortStatus } from './agents/queries.js';
 import { Operations, SERVICE, event } from './operations.js';
-import type { FenceEvent } from './state.js';
+import type { FenceEvent } from './domain/state.js';
 import type { FenceNodeStatus, FenceStatus } from './status.js';
 
 export type { FenceEvent, FenceNodeStatus, FenceStatus, Port, PortStatus };

@@ -10,7 +10,7 @@ import { FenceEngine } from './engine.js';
 import { losses } from './losses.js';
 import { monitoring } from './monitoring.js';
 import { SERVICE } from './operations.js';
-import { refuseBesideFenced } from './other-fencers.js';
+import { refuseBesideFenced } from './node/other-fencers.js';
 
 export * from './client.js';
 

@@ -1,5 +1,5 @@
 import type { PluginEvent } from 'chorale/sdk/engine';
-import type { FenceEvent } from './state.js';
+import type { FenceEvent } from './domain/state.js';
 import type { FenceStatus } from './status.js';
 
 /** More than a failure of half the largest cluster adds between two polls. */

@@ -1,6 +1,6 @@
 import type { LATER, OrderedContext, ReplyTo } from 'chorale/sdk/engine';
 import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
-import type { Cause, Domain } from './domain.js';
+import type { Cause, Domain } from './domain/domain.js';
 
 export type DomainHandler<Q, R> = (request: Q, domain: Domain, cause: Cause, context: OrderedContext) => R;
 

@@ -1,11 +1,11 @@
 import type { Condition, FenceState } from 'chorale/sdk/engine';
 import type { Inventory } from './agents/inventory.js';
 import type { FenceConfiguration } from './configuration/types.js';
-import type { StartWait } from './delays.js';
-import type { Domain } from './domain.js';
+import type { StartWait } from './domain/delays.js';
+import type { Domain } from './domain/domain.js';
 import { evidenceProblems, methodStatusOf, type MethodStatus } from './evidence/verdict.js';
-import type { Case, DomainState, NodeRecord } from './state.js';
-import type { WatchdogStatus } from './watchdog.js';
+import type { Case, DomainState, NodeRecord } from './domain/state.js';
+import type { WatchdogStatus } from './watchdog/watchdog.js';
 
 export interface VictimStatus {
   readonly reason: Case['reason'];

@@ -1,8 +1,8 @@
 import { CsError, CsErrorCode } from '../../core/base/errors.js';
 import { MessageView } from '../../core/base/message-view.js';
-import type { ServiceConnection } from '../../core/protocol/service-connection.js';
-import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../core/host/service-engine.js';
-import { response } from '../../core/protocol/packet.js';
+import type { ServiceConnection } from '../../core/client/protocol/service-connection.js';
+import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../core/host/contract/service-engine.js';
+import { response } from '../../core/client/protocol/packet.js';
 
 /** The identity of an in-process connection. */
 export interface EngineIdentity {

@@ -2,11 +2,11 @@ import type { Clock } from '../../core/base/clock.js';
 import type { Logger } from '../../core/base/logger.js';
 import type { MessageView } from '../../core/base/message-view.js';
 import type { Configuration, MessageReceiver } from '../../core/base/ring.js';
-import type { Plugin } from '../../core/host/plugin.js';
-import type { ServiceEngine, ServiceRing } from '../../core/host/service-engine.js';
+import type { Plugin } from '../../core/host/contract/plugin.js';
+import type { ServiceEngine, ServiceRing } from '../../core/host/contract/service-engine.js';
 import { corePlugin } from '../../core/services/core-plugin.js';
 import { Refusals, ringHandlers } from '../../core/services/handlers.js';
-import { REQUEST_HEADER } from '../../core/protocol/packet.js';
+import { REQUEST_HEADER } from '../../core/client/protocol/packet.js';
 import { PLOAD_SIZE_LIMIT } from '../../core/services/pload/engine.js';
 
 interface LoadDependencies {

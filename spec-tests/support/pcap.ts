@@ -15,7 +15,7 @@ const ETHERTYPE_IPV4 = 0x0800;
 const UDP = 17;
 
 /** Captured traffic of real Corosync, described in that folder's README.md. */
-export const CAPTURES = new URL('../captures/', import.meta.url);
+export const CAPTURES = new URL('./captures/', import.meta.url);
 
 /** The captures of the ring's traffic on udp and udpu, by file name. */
 export function captureFiles(): string[] {

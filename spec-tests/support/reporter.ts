@@ -1,6 +1,6 @@
 import { relative } from 'node:path';
 import Mocha from 'mocha';
-import { RowReport } from '../ais/row-report.js';
+import { RowReport } from '../plugins/ais/row-report.js';
 import { LONG } from './effort.js';
 import { FileTimes } from './file-times.js';
 

@@ -1,6 +1,6 @@
 import type { Kept, Store } from '../../core/base/store.js';
 import type { Witness } from '../../core/base/witness.js';
-import type { FrameBatch } from '../../core/net/transport.js';
+import type { FrameBatch } from '../../core/totem/net/transport.js';
 import { formatRingId, type Guarantee, type RingId } from '../../core/base/ring.js';
 import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../core/totem/srp/parameters.js';
 import { MCAST_HEADER_BYTES, type RingPortListener } from '../../core/totem/srp/port.js';

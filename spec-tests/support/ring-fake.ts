@@ -1,5 +1,5 @@
 import { MessageView } from '../../core/base/message-view.js';
-import type { ServiceEngine, ServiceRing } from '../../core/host/service-engine.js';
+import type { ServiceEngine, ServiceRing } from '../../core/host/contract/service-engine.js';
 import type { Configuration, RingId } from '../../core/base/ring.js';
 
 /** A random whole number below the limit. */

@@ -1,5 +1,5 @@
-import { FrameMemory, LARGE_FRAME_BYTES } from '../../core/net/frame-memory.js';
-import type { FrameReceiver, Transport } from '../../core/net/transport.js';
+import { FrameMemory, LARGE_FRAME_BYTES } from '../../core/totem/net/frame-memory.js';
+import type { FrameReceiver, Transport } from '../../core/totem/net/transport.js';
 
 /** Frame memory that counts its free slots and detects a double release. */
 export class WatchedMemory extends FrameMemory {

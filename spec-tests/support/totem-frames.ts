@@ -20,7 +20,7 @@ import {
   type MergeDetect,
 } from '../../core/totem/wire/membership.js';
 import { MAX_ORF_TOKEN_BYTES, OrfToken } from '../../core/totem/wire/orf-token.js';
-import { decodeMcastHeader, type McastHeader } from '../totem-wire/mcast-header.js';
+import { decodeMcastHeader, type McastHeader } from '../core/totem/wire/mcast-header.js';
 
 /** An ORF token as plain values. */
 export interface Token {

@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
-import type { DurableState } from '../../protocol/control.js';
+import type { DurableState } from '../../client/protocol/control.js';
 import {
   BLOCK_HEADER_BYTES,
   blockSize,
@@ -10,8 +10,8 @@ import {
 } from '../../replication/storage/blocks.js';
 import type { Position } from '../../replication/storage/format.js';
 import { bodiesOf, recordsOf } from '../../replication/storage/snapshot-file.js';
-import { CommandError } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { CommandError } from '../../client/command/context.js';
+import { CommandExit } from '../../client/command/exit-codes.js';
 
 // The format is described in core/replication/storage/README.md.
 

@@ -1,5 +1,5 @@
 import type { FileHandle } from 'node:fs/promises';
-import { failed } from '../../command/context.js';
+import { failed } from '../../client/command/context.js';
 import { isTerminal, namedFile, readStream, scratchFile } from '../../platform/named-file.js';
 import { mayBeBackup, type BackupSource } from './backup-file.js';
 import { explainedAs, scratchFailure } from './files.js';

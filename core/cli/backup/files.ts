@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
-import { nodeIdOf } from '../../state/owner.js';
-import { failed } from '../../command/context.js';
+import { nodeIdOf } from '../../daemon/state/owner.js';
+import { failed } from '../../client/command/context.js';
 
 /** Converts an error of the file system. */
 export function explainedAs(what: string, error: unknown): unknown {

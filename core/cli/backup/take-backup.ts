@@ -1,7 +1,7 @@
 import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { failed } from '../../command/context.js';
+import { failed } from '../../client/command/context.js';
 import { diskDirectoryOf } from '../../base/service-disk.js';
 import { DirectoryDisk } from '../../platform/directory-disk.js';
 import { syncDirectory } from '../../platform/durable-file.js';
@@ -15,12 +15,12 @@ import {
   type Stream,
 } from '../../platform/named-file.js';
 import { packageVersion } from '../../platform/version.js';
-import type { DurableState } from '../../protocol/control.js';
+import type { DurableState } from '../../client/protocol/control.js';
 import { promisedEpochOf } from '../../replication/durable/metadata.js';
 import { COMMIT_DELAY_MS } from '../../replication/storage/log-writer.js';
 import { Recovery } from '../../replication/storage/recovery.js';
 import { SnapshotCursor } from '../../replication/storage/snapshot-file.js';
-import { perform } from '../../state/stored-log.js';
+import { perform } from '../../daemon/state/stored-log.js';
 import { BackupWriter, Section } from './backup-file.js';
 import { explainedAs, namesIn, scratchFailure } from './files.js';
 

@@ -1,6 +1,6 @@
-import type { CommandFamily } from '../../command/command-io.js';
-import { withControl } from '../../command/context.js';
-import { done, withExamples, withJson, type JsonOption } from '../../command/options.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
+import { withControl } from '../../client/command/context.js';
+import { done, withExamples, withJson, type JsonOption } from '../../client/command/options.js';
 
 export const acceptLossFamily: CommandFamily = (program, { io, daemon }) => {
   const command = withJson(

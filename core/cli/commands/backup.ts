@@ -1,16 +1,16 @@
 import { CsError, CsErrorCode, attempt } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
-import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
+import { DEFAULT_CONFIG_FILE } from '../../daemon/config/default-file.js';
 import { movedTo } from '../../migrations/files/state-location.js';
 import { createDirectory } from '../../platform/create-directory.js';
 import { identityOf } from '../../platform/directory-disk.js';
 import { isStandardOutput, namedFile, statIfPresent } from '../../platform/named-file.js';
-import type { DurableState } from '../../protocol/control.js';
-import { StateDirectoryInUse, StateLock } from '../../state/lock.js';
+import type { DurableState } from '../../client/protocol/control.js';
+import { StateDirectoryInUse, StateLock } from '../../daemon/state/lock.js';
 import { backupSource } from '../backup/backup-source.js';
 import { explainedAs, namesIn, onlyNodeOf, progressOf } from '../backup/files.js';
-import type { CommandFamily } from '../../command/command-io.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
 import {
   explained,
   socketOf,
@@ -19,9 +19,9 @@ import {
   failed,
   usage,
   type DaemonChoice,
-} from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
-import { done, positive, withExamples, withJson, type JsonOption } from '../../command/options.js';
+} from '../../client/command/context.js';
+import { CommandExit } from '../../client/command/exit-codes.js';
+import { done, positive, withExamples, withJson, type JsonOption } from '../../client/command/options.js';
 
 interface BackupFlags extends JsonOption {
   readonly stateDir?: string;
@@ -155,8 +155,8 @@ async function namedDirectory({ stateDir: named, node }: BackupFlags, isSource =
 
 async function configured(file: string, { instance }: DaemonChoice): Promise<Target> {
   const [{ loadConfig }, { thisHost }, { usable }] = await Promise.all([
-    import('../../config/load.js'),
-    import('../../config/host.js'),
+    import('../../daemon/config/load.js'),
+    import('../../daemon/config/host.js'),
     import('./config/usable.js'),
   ]);
   const { config } = await usable(loadConfig(file, { ...thisHost(instance), mayBeUnresolved: () => true }));

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { messageOf } from '../../base/errors.js';
-import type { CommandFamily, CommandIo } from '../../command/command-io.js';
-import { failed } from '../../command/context.js';
+import type { CommandFamily, CommandIo } from '../../client/command/command-io.js';
+import { failed } from '../../client/command/context.js';
 import { isSupportedPlatform, loadNative, optionalNative } from '../../platform/native.js';
 import { packageFolder } from '../../platform/package-folder.js';
 

@@ -6,10 +6,10 @@ import type { ClusterElement } from '../../base/cluster-document.js';
  */
 export async function readClusterConf(file: string): Promise<{ root: ClusterElement; lines: number[] }> {
   const [{ FileSource }, { Report }, { thisHost }, { nodeOf, resourceLines }] = await Promise.all([
-    import('../../config/sources/file.js'),
-    import('../../config/errors.js'),
-    import('../../config/host.js'),
-    import('../../config/cluster-conf/document.js'),
+    import('../../daemon/config/sources/file.js'),
+    import('../../daemon/config/errors.js'),
+    import('../../daemon/config/host.js'),
+    import('../../daemon/config/cluster-conf/document.js'),
   ]);
   const content = await new FileSource(file, { ...thisHost(undefined), anyHost: true }).read(new Report());
   if (!('cluster' in content) || content.cluster.name !== 'cluster')

@@ -1,14 +1,14 @@
 import { Argument, type Command } from 'commander';
-import { openCmap } from '../../client/cmap/index.js';
-import { openCpg } from '../../client/cpg/index.js';
+import { openCmap } from '../../services/cmap/client/index.js';
+import { openCpg } from '../../services/cpg/client/index.js';
 import { bashCompletion } from '../completion/bash.js';
 import { fishCompletion } from '../completion/fish.js';
 import { commandTree, LIVE_NAMES, type LiveName } from '../completion/tree.js';
 import { zshCompletion } from '../completion/zsh.js';
-import { readNodes } from '../../command/cluster-nodes.js';
-import { withControl, withService, type DaemonChoice } from '../../command/context.js';
-import type { CommandFamily } from '../../command/command-io.js';
-import { keysBelow } from './cmap/remove.js';
+import { readNodes } from '../../services/cmap/cli/cluster-nodes.js';
+import { withControl, withService, type DaemonChoice } from '../../client/command/context.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
+import { keysBelow } from '../../services/cmap/cli/remove.js';
 
 const SHELLS = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion } as const;
 type Shell = keyof typeof SHELLS;

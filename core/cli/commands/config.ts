@@ -1,8 +1,8 @@
 import { Option, type Command } from 'commander';
-import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
-import { usage } from '../../command/context.js';
-import { withJson, type JsonOption } from '../../command/options.js';
-import type { CommandContext, CommandFamily } from '../../command/command-io.js';
+import { DEFAULT_CONFIG_FILE } from '../../daemon/config/default-file.js';
+import { usage } from '../../client/command/context.js';
+import { withJson, type JsonOption } from '../../client/command/options.js';
+import type { CommandContext, CommandFamily } from '../../client/command/command-io.js';
 import type { ConvertFlags } from './config/convert.js';
 
 /** `chorale config` needs no daemon except to push, and the file may belong to another host. */

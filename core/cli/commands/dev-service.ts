@@ -3,11 +3,11 @@ import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { attempt, messageOf } from '../../base/errors.js';
-import { failed } from '../../command/context.js';
-import { bundleService, checkSize, type Bundle } from '../../coordination/cli/bundle.js';
-import { importBundle } from '../../coordination/daemon/deployment/bundles.js';
-import { importContained, looksLikeEngine } from '../../coordination/daemon/threads/import.js';
-import { DEFINITION } from '../../protocol/sessions.js';
+import { failed } from '../../client/command/context.js';
+import { bundleService, checkSize, type Bundle } from '../../features/coordination/cli/bundle.js';
+import { importBundle } from '../../features/coordination/daemon/deployment/bundles.js';
+import { importContained, looksLikeEngine } from '../../features/coordination/daemon/threads/import.js';
+import { DEFINITION } from '../../client/protocol/sessions.js';
 
 const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*['"](\.\.?\/[^'"]+)['"]/g;
 

@@ -1,11 +1,11 @@
 import { printable } from '../../base/printable.js';
-import type { Diagnosis, Finding, Status } from '../../doctor/index.js';
-import type { CommandFamily } from '../../command/command-io.js';
-import { socketOf, timeoutOf } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
-import { show, withJson, type JsonOption } from '../../command/options.js';
-import { counted } from '../../command/short-number.js';
-import type { Style } from '../../command/style.js';
+import type { Diagnosis, Finding, Status } from '../doctor/index.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
+import { socketOf, timeoutOf } from '../../client/command/context.js';
+import { CommandExit } from '../../client/command/exit-codes.js';
+import { show, withJson, type JsonOption } from '../../client/command/options.js';
+import { counted } from '../../client/command/short-number.js';
+import type { Style } from '../../client/command/style.js';
 
 const LABELS: Readonly<Record<Status, readonly [text: string, color: keyof Style]>> = {
   ok: ['ok', 'green'],
@@ -28,7 +28,7 @@ export const doctorFamily: CommandFamily = (program, { io, daemon, finish }) => 
       )
       .option('-c, --config <file>', "the configuration; default: the running daemon's, or the default file"),
   ).action(async (options: JsonOption & { config?: string }) => {
-    const { examine } = await import('../../doctor/index.js');
+    const { examine } = await import('../doctor/index.js');
     const choice = daemon();
     const diagnosis = await examine({
       file: options.config,

@@ -1,12 +1,12 @@
 import { KNOWN_GROUPS, hasGroup } from '../../base/known-groups.js';
 import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
-import { nodeIdOf } from '../../command/cluster-nodes.js';
-import type { CommandContext, CommandFamily } from '../../command/command-io.js';
-import { answerWithin, failed, followService, timeoutOf, withControl } from '../../command/context.js';
-import { done, seconds, withExamples, withJson, type JsonOption } from '../../command/options.js';
-import type { MaintenanceReply } from '../../protocol/maintenance.js';
-import type { Overview } from '../../protocol/overview.js';
+import { nodeIdOf } from '../../services/cmap/cli/cluster-nodes.js';
+import type { CommandContext, CommandFamily } from '../../client/command/command-io.js';
+import { answerWithin, failed, followService, timeoutOf, withControl } from '../../client/command/context.js';
+import { done, seconds, withExamples, withJson, type JsonOption } from '../../client/command/options.js';
+import type { MaintenanceReply } from '../../client/protocol/maintenance.js';
+import type { Overview } from '../../client/protocol/overview.js';
 
 /** A reason that has not changed is repeated at this interval. */
 const REPEAT_MS = 10_000;

@@ -1,8 +1,8 @@
-import type { CommandContext } from '../../command/command-io.js';
-import { failed } from '../../command/context.js';
-import { ConfigText } from '../../config/config-text.js';
-import { ConfigError } from '../../config/errors.js';
-import type { ConfigEditOptions } from '../../management/cli/edit-file.js';
+import type { CommandContext } from '../../client/command/command-io.js';
+import { failed } from '../../client/command/context.js';
+import { ConfigText } from '../../daemon/config/config-text.js';
+import { ConfigError } from '../../daemon/config/errors.js';
+import type { ConfigEditOptions } from '../../features/management/cli/edit-file.js';
 
 export type { ConfigEditOptions };
 
@@ -26,6 +26,6 @@ export async function editClusterConfig(
       throw error instanceof ConfigError ? failed(error.message) : error;
     }
   };
-  const { editFile } = await import('../../management/cli/edit-file.js');
+  const { editFile } = await import('../../features/management/cli/edit-file.js');
   return editFile(context, change, options);
 }

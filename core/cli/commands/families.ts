@@ -1,7 +1,7 @@
 import { BUNDLED_COMMANDS } from '../../base/service-table.js';
-import type { ChangeSource } from '../../command/change-source.js';
-import type { CommandFamily } from '../../command/command-io.js';
-import type { RecoveryPlanner } from '../../management/cli/recover.js';
+import type { ChangeSource } from '../../client/command/change-source.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
+import type { RecoveryPlanner } from '../../features/management/cli/recover.js';
 import { isSupportedPlatform, loadNative } from '../../platform/native.js';
 import { bundledFamily } from './bundled-family.js';
 
@@ -17,7 +17,7 @@ const family = (commands: string, load: Family['load']): Family => ({
 
 const FAMILIES: readonly Family[] = [
   family('init join node recover', async () => {
-    const { addSetupCommands } = await import('../../management/cli/index.js');
+    const { addSetupCommands } = await import('../../features/management/cli/index.js');
     const { drainFamily } = await import('./drain.js');
     return (program, context) => {
       addSetupCommands(
@@ -34,27 +34,27 @@ const FAMILIES: readonly Family[] = [
   }),
   family('config', async () => {
     const { addConfigCommand } = await import('./config.js');
-    const { changesFamily } = await import('../../management/cli/index.js');
+    const { changesFamily } = await import('../../features/management/cli/index.js');
     return (program, context) => addConfigCommand(program, context, changesFamily(changesOf));
   }),
-  family('key', async () => (await import('../../management/cli/key.js')).keyFamily),
+  family('key', async () => (await import('../../features/management/cli/key.js')).keyFamily),
   family('status top dump reload leave', async () => (await import('./node.js')).nodeFamily),
   family('list', async () => (await import('./list.js')).listFamily),
   family('doctor', async () => (await import('./doctor.js')).doctorFamily),
-  family('satellites', async () => (await import('../../satellites/cli/index.js')).satellitesFamily),
-  family('rings', async () => (await import('../../rings/cli/index.js')).ringsFamily),
+  family('satellites', async () => (await import('../../features/satellites/cli/index.js')).satellitesFamily),
+  family('rings', async () => (await import('../../features/rings/cli/index.js')).ringsFamily),
   family('log', async () => (await import('./log.js')).logFamily),
   family('accept-loss', async () => (await import('./accept-loss.js')).acceptLossFamily),
   family('backup restore', async () => (await import('./backup.js')).backupFamily),
   family('plugin', async () => (await import('./plugin.js')).pluginFamily),
-  family('quorum', async () => (await import('./quorum.js')).quorumFamily),
-  family('cmap', async () => (await import('./cmap.js')).cmapFamily),
-  family('cfg', async () => (await import('./cfg.js')).cfgFamily),
-  family('cpg', async () => (await import('./cpg.js')).cpgFamily),
-  family('map', async () => (await import('../../coordination/cli/map.js')).mapFamily),
-  family('lock', async () => (await import('../../coordination/cli/lock.js')).lockFamily),
-  family('queue', async () => (await import('../../coordination/cli/queue.js')).queueFamily),
-  family('service', async () => (await import('../../coordination/cli/service.js')).serviceFamily),
+  family('quorum', async () => (await import('../../services/quorum/cli/index.js')).quorumFamily),
+  family('cmap', async () => (await import('../../services/cmap/cli/index.js')).cmapFamily),
+  family('cfg', async () => (await import('../../services/cfg/cli/index.js')).cfgFamily),
+  family('cpg', async () => (await import('../../services/cpg/cli/index.js')).cpgFamily),
+  family('map', async () => (await import('../../features/coordination/cli/map.js')).mapFamily),
+  family('lock', async () => (await import('../../features/coordination/cli/lock.js')).lockFamily),
+  family('queue', async () => (await import('../../features/coordination/cli/queue.js')).queueFamily),
+  family('service', async () => (await import('../../features/coordination/cli/service.js')).serviceFamily),
   ...BUNDLED_COMMANDS.map(([command, plugin]) => family(command, () => bundledFamily(plugin, command))),
   family('keygen', async () => (await import('./keygen.js')).keygenFamily),
   family('notify', async () => (await import('./notify.js')).notifyFamily),

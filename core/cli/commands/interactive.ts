@@ -1,5 +1,5 @@
-import type { DrawingTerminal, StandardInput } from '../../command/command-io.js';
-import { Screen } from '../../command/screen.js';
+import type { DrawingTerminal, StandardInput } from '../../client/command/command-io.js';
+import { Screen } from '../../client/command/screen.js';
 
 const QUIT_KEYS = ['q', 'Q', '\u0003'];
 

@@ -17,11 +17,11 @@ import {
   type NamedFile,
   type Stream,
 } from '../../platform/named-file.js';
-import { MASTER_FILE, readMaster } from '../../config/satellite-keys.js';
+import { MASTER_FILE, readMaster } from '../../daemon/config/satellite-keys.js';
 import { sodiumCipher } from '../../platform/sodium-cipher.js';
-import { failed, type CommandError } from '../../command/context.js';
-import { between, done, withJson, type JsonOption } from '../../command/options.js';
-import type { CommandFamily } from '../../command/command-io.js';
+import { failed, type CommandError } from '../../client/command/context.js';
+import { between, done, withJson, type JsonOption } from '../../client/command/options.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
 
 /** Corosync's default key file. */
 const DEFAULT_KEY_FILE = '/etc/corosync/authkey';

@@ -2,9 +2,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
-import type { CommandContext } from '../../command/command-io.js';
-import { answerWithin, followService, timeoutOf } from '../../command/context.js';
-import { done, type JsonOption } from '../../command/options.js';
+import type { CommandContext } from '../../client/command/command-io.js';
+import { answerWithin, followService, timeoutOf } from '../../client/command/context.js';
+import { done, type JsonOption } from '../../client/command/options.js';
 
 const POLL_MS = 50;
 const PROGRESS_MS = 5000;

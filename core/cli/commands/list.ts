@@ -1,11 +1,11 @@
 import type { ControlClient } from '../../client/control-client.js';
-import type { ListView, ShownCell } from '../../protocol/lists.js';
-import type { NodeView } from '../../protocol/overview.js';
-import type { CommandFamily } from '../../command/command-io.js';
-import { failed, withControl } from '../../command/context.js';
-import { positive, show, withExamples, withJson, type JsonOption } from '../../command/options.js';
-import type { Style } from '../../command/style.js';
-import { tableLines } from '../../command/table.js';
+import type { ListView, ShownCell } from '../../client/protocol/lists.js';
+import type { NodeView } from '../../client/protocol/overview.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
+import { failed, withControl } from '../../client/command/context.js';
+import { positive, show, withExamples, withJson, type JsonOption } from '../../client/command/options.js';
+import type { Style } from '../../client/command/style.js';
+import { tableLines } from '../../client/command/table.js';
 
 const DEFAULT_LIMIT = 1000;
 /** Rows of each list when all lists are shown. */

@@ -4,11 +4,11 @@ import { SEVERITIES } from '../../base/logger.js';
 import { CsError } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { plainJson } from '../../base/plain-json.js';
-import { LogError, readLog, type LogEntry, type ReadLogOptions } from '../../journal/index.js';
-import { formatLine, rankOf } from '../../log/line.js';
-import { explained, failed, socketOf, timeoutOf } from '../../command/context.js';
-import { positive, withJson, type JsonOption } from '../../command/options.js';
-import type { CommandContext, CommandFamily, CommandIo } from '../../command/command-io.js';
+import { LogError, readLog, type LogEntry, type ReadLogOptions } from '../journal/index.js';
+import { formatLine, rankOf } from '../../base/log-line.js';
+import { explained, failed, socketOf, timeoutOf } from '../../client/command/context.js';
+import { positive, withJson, type JsonOption } from '../../client/command/options.js';
+import type { CommandContext, CommandFamily, CommandIo } from '../../client/command/command-io.js';
 import { timeOf } from './times.js';
 
 /** Options shared by `log` and `blackbox`. */

@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import { plainJson } from '../../base/plain-json.js';
-import { withControl } from '../../command/context.js';
-import { CommandExit } from '../../command/exit-codes.js';
+import { withControl } from '../../client/command/context.js';
+import { CommandExit } from '../../client/command/exit-codes.js';
 import {
   countOption,
   done,
@@ -10,10 +10,10 @@ import {
   withJson,
   type CountOption,
   type JsonOption,
-} from '../../command/options.js';
+} from '../../client/command/options.js';
 import { statusData, statusText, type StatusOptions } from './status/status-text.js';
-import { warningsOf } from '../../protocol/node-warnings.js';
-import type { CommandFamily } from '../../command/command-io.js';
+import { warningsOf } from '../../client/protocol/node-warnings.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
 import { leave, type LeaveOptions } from './leave.js';
 import { top } from './top/top.js';
 

@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process';
 import { Option } from 'commander';
 import { SEVERITIES } from '../../base/conditions.js';
 import { messageOf } from '../../base/errors.js';
-import { createNotifier, type NotifyOptions } from '../../notify/index.js';
-import { SyslogTarget } from '../../notify/line-target.js';
-import { socketOf, timeoutOf, usage } from '../../command/context.js';
-import type { CommandFamily, CommandIo } from '../../command/command-io.js';
+import { createNotifier, type NotifyOptions } from '../notify/index.js';
+import { SyslogTarget } from '../notify/line-target.js';
+import { socketOf, timeoutOf, usage } from '../../client/command/context.js';
+import type { CommandFamily, CommandIo } from '../../client/command/command-io.js';
 
 const several = (text: string, before: readonly string[] = []): string[] => [...before, text];
 

@@ -1,10 +1,10 @@
 import { Option } from 'commander';
 import { MAX_LOOPBACK_RINGS } from '../../platform/loopback-layout.js';
-import { CommandExit } from '../../command/exit-codes.js';
-import { between, positive } from '../../command/options.js';
+import { CommandExit } from '../../client/command/exit-codes.js';
+import { between, positive } from '../../client/command/options.js';
 import { exitAfterAction } from './exit-after-action.js';
 import type { ReplayOptions } from './replay.js';
-import type { CommandFamily } from '../../command/command-io.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
 
 /** Commands that need no daemon: `demo`, `replay` and `proto`. */
 export const offlineFamily: CommandFamily = (program, { io, finish }) => {

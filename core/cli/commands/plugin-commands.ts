@@ -3,10 +3,10 @@ import { dirname } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { Command } from 'commander';
 import { messageOf } from '../../base/errors.js';
-import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
-import type { CommandFamily } from '../../command/command-io.js';
-import { withControl, failed, type DaemonChoice } from '../../command/context.js';
-import { importOnce } from '../../host/import-module.js';
+import { DEFAULT_CONFIG_FILE } from '../../daemon/config/default-file.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
+import { withControl, failed, type DaemonChoice } from '../../client/command/context.js';
+import { importOnce } from '../../host/loading/import-module.js';
 import { daemonOptions } from './program.js';
 
 /**
@@ -50,9 +50,9 @@ async function fromDaemon(name: string, args: readonly string[]): Promise<string
 }
 
 async function fromConfiguration(name: string, file: string, instance?: string): Promise<string | undefined> {
-  const { loadConfig } = await import('../../config/load.js');
-  const { thisHost } = await import('../../config/host.js');
-  const { importPlugin } = await import('../../host/import-plugin.js');
+  const { loadConfig } = await import('../../daemon/config/load.js');
+  const { thisHost } = await import('../../daemon/config/host.js');
+  const { importPlugin } = await import('../../host/loading/import-plugin.js');
   const { config } = await loadConfig(file, { ...thisHost(instance), mayBeUnresolved: () => true });
   for (const { specifier } of config.services) {
     const plugin = await importPlugin(specifier, { directory: dirname(file) }).catch(() => undefined);

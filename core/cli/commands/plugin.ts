@@ -1,8 +1,8 @@
 import { Option } from 'commander';
-import { timeoutOf, withControl, type DaemonChoice } from '../../command/context.js';
-import { done, positive, revision, show, withJson, type JsonOption } from '../../command/options.js';
+import { timeoutOf, withControl, type DaemonChoice } from '../../client/command/context.js';
+import { done, positive, revision, show, withJson, type JsonOption } from '../../client/command/options.js';
 import { pluginTable } from './status/plugin-table.js';
-import type { CommandFamily } from '../../command/command-io.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
 
 /** A large state takes long to read, and the operator restarts the next node when the command ends. */
 const RESTART_TIMEOUT_S = 120;

@@ -1,10 +1,10 @@
 import { Command, Option } from 'commander';
 import { packageVersion } from '../../platform/version.js';
-import type { DaemonChoice } from '../../command/context.js';
-import { EXIT_MEANINGS } from '../../command/exit-codes.js';
+import type { DaemonChoice } from '../../client/command/context.js';
+import { EXIT_MEANINGS } from '../../client/command/exit-codes.js';
 import { groupByTask } from './help-groups.js';
-import { seconds } from '../../command/options.js';
-import type { CommandContext, CommandFamily, Finish, CommandIo } from '../../command/command-io.js';
+import { seconds } from '../../client/command/options.js';
+import type { CommandContext, CommandFamily, Finish, CommandIo } from '../../client/command/command-io.js';
 
 /** Builds the `chorale` command line from `families`. A command rejects with an error to show to the user. */
 export function choraleProgram(io: CommandIo, finish: Finish, families: readonly CommandFamily[]): Command {

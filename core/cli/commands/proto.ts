@@ -4,7 +4,7 @@ import { decodeText } from '../../base/text-encoding.js';
 import { generateC } from '../proto-c.js';
 import { generateCodec } from '../proto.js';
 import { ProtoError } from '../proto-source.js';
-import type { Output } from '../../command/context.js';
+import type { Output } from '../../client/command/context.js';
 
 /**
  * Writes FILE.proto.ts beside each .proto file or, with `c`, PATH.h and PATH.c for a single file. Throws a ProtoError or a file system

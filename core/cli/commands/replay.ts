@@ -1,14 +1,14 @@
 import { formatRingId, type Configuration } from '../../base/ring.js';
 import { SEVERITIES } from '../../base/logger.js';
-import { show } from '../../command/options.js';
-import type { Recording } from '../../recorder/recording.js';
-import type { ReplayOutcome } from '../../recorder/replay.js';
-import { formatLine, formatTime } from '../../log/line.js';
+import { show } from '../../client/command/options.js';
+import type { Recording } from '../../daemon/recorder/recording.js';
+import type { ReplayOutcome } from '../../daemon/recorder/replay.js';
+import { formatLine, formatTime } from '../../base/log-line.js';
 import { plainJson } from '../../base/plain-json.js';
 import type * as Replaying from '../../roles/replay/index.js';
 import { loadReplay } from '../../roles/replay/load.js';
 import { packageVersion } from '../../platform/version.js';
-import { failed, usage, type Output } from '../../command/context.js';
+import { failed, usage, type Output } from '../../client/command/context.js';
 
 export interface ReplayOptions {
   readonly json?: true;

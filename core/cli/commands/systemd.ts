@@ -1,9 +1,9 @@
 import { Argument, type Command } from 'commander';
 import { packageFolder } from '../../platform/package-folder.js';
-import { EngineSwitch } from '../../command/systemd/switch-engine.js';
-import { UnitFiles } from '../../command/systemd/unit-files.js';
-import { UNITS, systemdUnit, type UnitName } from '../../command/systemd/unit-text.js';
-import type { CommandFamily } from '../../command/command-io.js';
+import { EngineSwitch } from '../../client/command/systemd/switch-engine.js';
+import { UnitFiles } from '../../client/command/systemd/unit-files.js';
+import { UNITS, systemdUnit, type UnitName } from '../../client/command/systemd/unit-text.js';
+import type { CommandFamily } from '../../client/command/command-io.js';
 
 export { systemdUnit };
 

@@ -1,5 +1,5 @@
 import type { Argument, Command, Option } from 'commander';
-import { examplesOf, type Example } from '../../command/options.js';
+import { examplesOf, type Example } from '../../client/command/options.js';
 
 /** The value that an argument or option takes: a file, one of some words, or a name that `chorale complete NAME` gets from the daemon. */
 export type ValueKind = 'none' | 'file' | readonly string[] | LiveName;

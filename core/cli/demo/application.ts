@@ -1,7 +1,7 @@
 import { appendFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { listenIpc, type IpcPeer, type IpcServer } from '../../ipc/standalone/index.js';
+import { listenIpc, type IpcPeer, type IpcServer } from '../../daemon/ipc/standalone/index.js';
 import { configFile, instanceOf, type LoopbackLayout } from '../../platform/loopback-layout.js';
 
 const EXAMPLES = new URL(

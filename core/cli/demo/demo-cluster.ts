@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RateLimit } from '../../base/log-limits.js';
 import { ringOf, type LoopbackLayout } from '../../platform/loopback-layout.js';
-import type { RingsView } from '../../protocol/control.proto.js';
+import type { RingsView } from '../../client/protocol/control.proto.js';
 import { DemoApplication } from './application.js';
 import { DemoNode, type NodeListener } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';

@@ -1,11 +1,11 @@
 import { rm } from 'node:fs/promises';
-import { styleFor } from '../../command/style.js';
+import { styleFor } from '../../client/command/style.js';
 import { makeLayout, temporaryDirectory, type LoopbackLayout } from '../../platform/loopback-layout.js';
 import { startCleanup } from './cleanup-process.js';
 import { DemoCluster, type Verdict } from './demo-cluster.js';
 import { EventLog, type DemoEvent } from './event-log.js';
 import { runLive } from './live-run.js';
-import type { DemoOptions } from '../../command/demo-options.js';
+import type { DemoOptions } from '../../client/command/demo-options.js';
 import { eventLine, print, runPlain } from './plain-run.js';
 
 /**

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DemoOptions } from '../../command/demo-options.js';
-import type { NodeStatus } from '../../protocol/node-status.js';
+import type { DemoOptions } from '../../client/command/demo-options.js';
+import type { NodeStatus } from '../../client/protocol/node-status.js';
 import { ringNameOf, ringOf } from '../../platform/loopback-layout.js';
-import { ringsText } from '../../rings/cli/rings-text.js';
-import { styleFor } from '../../command/style.js';
+import { ringsText } from '../../features/rings/cli/rings-text.js';
+import { styleFor } from '../../client/command/style.js';
 import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { DemoNode } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';

@@ -1,6 +1,6 @@
-import type { RingsView } from '../../protocol/control.proto.js';
-import type { NodeStatus } from '../../protocol/node-status.js';
-import type { Style } from '../../command/style.js';
+import type { RingsView } from '../../client/protocol/control.proto.js';
+import type { NodeStatus } from '../../client/protocol/node-status.js';
+import type { Style } from '../../client/command/style.js';
 import type { NodeLife } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';
 import type { Progress } from './order-check.js';

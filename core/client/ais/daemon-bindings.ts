@@ -1,6 +1,6 @@
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
-import { SaError } from '../../protocol/ais/error.js';
+import { SaError } from '../protocol/ais/error.js';
 import type { LibraryBindings } from './library.js';
 import { connect, type ConnectOptions } from '../connect.js';
 

@@ -1,5 +1,5 @@
 import { deferred, type Deferred } from '../../base/deferred.js';
-import { SaError } from '../../protocol/ais/error.js';
+import { SaError } from '../protocol/ais/error.js';
 
 /** SaDispatchFlagsT. */
 export const DispatchFlags = {

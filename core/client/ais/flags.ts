@@ -1,4 +1,4 @@
-import { SaError } from '../../protocol/ais/error.js';
+import { SaError } from '../protocol/ais/error.js';
 
 /** Throws ERR_BAD_FLAGS unless `flags` is an integer with only bits of `known`. */
 export function checkFlags(flags: number, known: number): void {

@@ -1,5 +1,5 @@
 import type { Entropy } from '../../base/entropy.js';
-import { SaError } from '../../protocol/ais/error.js';
+import { SaError } from '../protocol/ais/error.js';
 
 /** A type of handle. A handle of one type is invalid as any other type. */
 export class HandleType<T extends object> {

@@ -4,17 +4,17 @@ import { counterStart, nextNumber } from '../../base/counters.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { Entropy } from '../../base/entropy.js';
-import type { ServiceConnection } from '../../protocol/service-connection.js';
-import { BatchWriter, MAX_BATCHED_BYTES, forEachEvent, isBatch } from '../../protocol/batches.js';
-import { REQUEST_HEADER_BYTES } from '../../protocol/client-message.js';
-import { sessionTextOf } from '../../protocol/connection-errors.js';
-import { EventReader, RequestWriter, viewed, type Notice, type Operation } from '../../protocol/operations.js';
+import type { ServiceConnection } from '../protocol/service-connection.js';
+import { BatchWriter, MAX_BATCHED_BYTES, forEachEvent, isBatch } from '../protocol/batches.js';
+import { REQUEST_HEADER_BYTES } from '../protocol/client-message.js';
+import { sessionTextOf } from '../protocol/connection-errors.js';
+import { EventReader, RequestWriter, viewed, type Notice, type Operation } from '../protocol/operations.js';
 import { CallbackQueue, type DispatchFlags, type QueueOptions, type SelectionObject } from './dispatch.js';
-import { SaError, saErrorOf } from '../../protocol/ais/error.js';
+import { SaError, saErrorOf } from '../protocol/ais/error.js';
 import { HandleDatabase, HandleType, badHandle } from './handles.js';
 import { lockHoldersOf, type LockHolder } from './lock-holders.js';
-import { SA_TIME_END, timeoutMs, type SaTime } from '../../protocol/ais/time.js';
-import { negotiateVersion, type SaVersion } from '../../protocol/ais/version.js';
+import { SA_TIME_END, timeoutMs, type SaTime } from '../protocol/ais/time.js';
+import { negotiateVersion, type SaVersion } from '../protocol/ais/version.js';
 
 /** The dependencies of an AIS library. */
 export interface LibraryBindings {

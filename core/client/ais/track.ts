@@ -1,4 +1,4 @@
-import { SaError } from '../../protocol/ais/error.js';
+import { SaError } from '../protocol/ais/error.js';
 
 /** The track flags common to all B.01.01 services. */
 export const TrackFlags = { CURRENT: 0x01, CHANGES: 0x02, CHANGES_ONLY: 0x04 } as const;

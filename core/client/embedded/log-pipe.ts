@@ -2,7 +2,7 @@ import { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { messageOf } from '../../base/errors.js';
 import { nativeCalls } from '../../platform/blocking-calls.js';
-import { ClusterError } from '../../protocol/cluster-error.js';
+import { ClusterError } from '../protocol/cluster-error.js';
 
 /** Passes the lines that are written to `fd` to the program's log, also while a service blocks the node's thread. */
 export function openLogPipe(log: (line: string) => void): { readonly fd: number; close(): void } {

@@ -2,8 +2,8 @@ import { createHash, hkdfSync } from 'node:crypto';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { SEVERITIES, type Severity } from '../../base/logger.js';
-import type { EmbeddedPeer, EmbeddedSettings } from '../../protocol/embedded-settings.js';
-import { ClusterError } from '../../protocol/cluster-error.js';
+import type { EmbeddedPeer, EmbeddedSettings } from '../protocol/embedded-settings.js';
+import { ClusterError } from '../protocol/cluster-error.js';
 
 /** An IP address or a host name, or one for each of up to eight links. */
 export type NodeAddress = string | readonly string[];

@@ -1,10 +1,10 @@
 import { MessageChannel, receiveMessageOnPort, type MessagePort, type Worker } from 'node:worker_threads';
 import { CsError } from '../../base/errors.js';
 import { Fifo } from '../../base/fifo.js';
-import { ClientConnection, type Wire } from '../../protocol/client-connection.js';
-import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
-import type { PortAnswer, PortRequest, ToNode } from '../../protocol/embedded.js';
-import type { ServiceConnection } from '../../protocol/service-connection.js';
+import { ClientConnection, type Wire } from '../protocol/client-connection.js';
+import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
+import type { PortAnswer, PortRequest, ToNode } from '../protocol/embedded.js';
+import type { ServiceConnection } from '../protocol/service-connection.js';
 
 /** After this many bytes the program waits until the node has handled them. */
 const WINDOW_BYTES = 256 * 1024;

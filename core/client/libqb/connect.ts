@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
-import { ClientConnection } from '../../protocol/client-connection.js';
+import { ClientConnection } from '../protocol/client-connection.js';
 import { CsError, CsErrorCode, attempt, messageOf, type CsErrorName } from '../../base/errors.js';
-import { lostConnection, withSessionText } from '../../protocol/connection-errors.js';
+import { lostConnection, withSessionText } from '../protocol/connection-errors.js';
 import { remedyForMissing } from '../../base/service-table.js';
-import type { ServiceConnection } from '../../protocol/service-connection.js';
-import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
-import { hasHostNames, socketName } from '../../protocol/libqb/names.js';
-import { SERVICE_BY_NAME } from '../../protocol/sessions.js';
+import type { ServiceConnection } from '../protocol/service-connection.js';
+import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
+import { hasHostNames, socketName } from '../protocol/libqb/names.js';
+import { SERVICE_BY_NAME } from '../protocol/sessions.js';
 import { absentDaemon, foreignDaemon, mayRunDaemon, otherNamespace } from './daemon-user.js';
 import { clientPoller, isHungUp, type ClientPoller } from './poller.js';
 import { ShmWire } from './shm-wire.js';
@@ -18,7 +18,7 @@ import {
   readConnectionResponse,
   writeConnectionRequest,
   type ConnectionResponse,
-} from '../../protocol/libqb/handshake.js';
+} from '../protocol/libqb/handshake.js';
 
 export interface LibqbConnectOptions {
   /** The service's socket name, from `socketName`. */

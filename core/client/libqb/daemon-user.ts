@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CsError, attempt } from '../../base/errors.js';
-import { DEFAULT_RUN_DIRECTORY } from '../../protocol/libqb/names.js';
-import { streamPath } from '../../protocol/stream.js';
+import { DEFAULT_RUN_DIRECTORY } from '../protocol/libqb/names.js';
+import { streamPath } from '../protocol/stream.js';
 
 /**
  * Any user can listen on an abstract socket while the daemon is stopped. Only root can give away /run/chorale, so its owner is the

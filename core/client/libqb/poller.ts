@@ -1,6 +1,6 @@
 import { loadNative } from '../../platform/native.js';
 import { IPC_READY, READY_FIELDS, type NativeIpcPoller } from '../../platform/native-ipc.js';
-import { Wakeups, type PeerWakeup, type WakeupTime } from '../../protocol/libqb/wakeups.js';
+import { Wakeups, type PeerWakeup, type WakeupTime } from '../protocol/libqb/wakeups.js';
 
 /** Receives a socket's IPC_READY bits. */
 export type SocketListener = (ready: number) => void;

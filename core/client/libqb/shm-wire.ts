@@ -2,17 +2,17 @@ import { rmdirSync, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { attempt } from '../../base/errors.js';
 import { isRunning } from '../../platform/is-running.js';
-import type { ClientConnection } from '../../protocol/client-connection.js';
+import type { ClientConnection } from '../protocol/client-connection.js';
 import { MessageView } from '../../base/message-view.js';
 import { Slab } from '../../base/slab.js';
 import { loadNative } from '../../platform/native.js';
 import { IPC_READY } from '../../platform/native-ipc.js';
-import { PeerWakeup } from '../../protocol/libqb/wakeups.js';
+import { PeerWakeup } from '../protocol/libqb/wakeups.js';
 import { isHungUp } from './poller.js';
 import { LibqbWire, type Offered } from './wire.js';
-import { FlowControl } from '../../protocol/libqb/layout.js';
-import { BAD_CHUNK, RingReader, RingWriter } from '../../protocol/libqb/ring.js';
-import { ConnectionRings, RingFiles } from '../../protocol/libqb/ring-files.js';
+import { FlowControl } from '../protocol/libqb/layout.js';
+import { BAD_CHUNK, RingReader, RingWriter } from '../protocol/libqb/ring.js';
+import { ConnectionRings, RingFiles } from '../protocol/libqb/ring-files.js';
 
 /** Consecutive entries are joined into one request of up to this size; then the daemon is woken. */
 const LIST_BYTES = 8 * 1024;

@@ -1,13 +1,13 @@
 import { rmdirSync, unlinkSync } from 'node:fs';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
-import type { ClientConnection } from '../../protocol/client-connection.js';
+import type { ClientConnection } from '../protocol/client-connection.js';
 import { CsError, attempt } from '../../base/errors.js';
 import { loadNative } from '../../platform/native.js';
 import { IPC_READY, type NativeSharedMemory } from '../../platform/native-ipc.js';
 import { isHungUp } from './poller.js';
 import { LibqbWire, type Offered } from './wire.js';
-import { CONTROL_BYTES, ControlWord, FlowControl } from '../../protocol/libqb/layout.js';
+import { CONTROL_BYTES, ControlWord, FlowControl } from '../protocol/libqb/layout.js';
 
 const { EAGAIN, ENOBUFS, EMSGSIZE } = constants.errno;
 

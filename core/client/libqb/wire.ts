@@ -1,7 +1,7 @@
-import type { ConnectionResponse } from '../../protocol/libqb/handshake.js';
+import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
 import type { ClientPoller } from './poller.js';
-import type { ClientConnection, Wire } from '../../protocol/client-connection.js';
-import { lostConnection } from '../../protocol/connection-errors.js';
+import type { ClientConnection, Wire } from '../protocol/client-connection.js';
+import { lostConnection } from '../protocol/connection-errors.js';
 
 /** Maximum events read before yielding to the event loop. */
 const EVENT_BATCH = 256;

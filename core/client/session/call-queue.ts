@@ -1,5 +1,5 @@
-import { FRAGMENT_BYTES, WINDOW_BYTES, WINDOW_CALLS } from '../../protocol/sessions.js';
-import type { Call } from '../../protocol/sessions.proto.js';
+import { FRAGMENT_BYTES, WINDOW_BYTES, WINDOW_CALLS } from '../protocol/sessions.js';
+import type { Call } from '../protocol/sessions.proto.js';
 import type { PendingCall } from './call.js';
 
 const BATCH_CALLS = 512;

@@ -1,6 +1,6 @@
-import { viewed } from '../../protocol/operations.js';
-import { ClusterError, type SessionOperation } from '../../protocol/sessions.js';
-import type { OutputEntry } from '../../protocol/sessions.proto.js';
+import { viewed } from '../protocol/operations.js';
+import { ClusterError, type SessionOperation } from '../protocol/sessions.js';
+import type { OutputEntry } from '../protocol/sessions.proto.js';
 
 export interface CallOptions<R> {
   /** Rejects the call with the signal's reason. A change that was sent may still take effect. */

@@ -1,5 +1,5 @@
-import { ClusterError, FRAGMENT_BYTES, SessionChange, WINDOW_BYTES, WINDOW_CALLS } from '../../protocol/sessions.js';
-import type { Call, ChangeBatch, OutputEntry } from '../../protocol/sessions.proto.js';
+import { ClusterError, FRAGMENT_BYTES, SessionChange, WINDOW_BYTES, WINDOW_CALLS } from '../protocol/sessions.js';
+import type { Call, ChangeBatch, OutputEntry } from '../protocol/sessions.proto.js';
 import type { PendingCall } from './call.js';
 
 /** A numbered change, or a fragment of one. */

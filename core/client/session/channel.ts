@@ -1,9 +1,9 @@
 import { concat } from '../../base/bytes.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
-import { RequestWriter, decodeEvent, type Operation } from '../../protocol/operations.js';
-import type { ServiceConnection } from '../../protocol/service-connection.js';
-import { Events, FRAGMENT_BYTES, Requests } from '../../protocol/sessions.js';
-import { Output, type OutputEntry } from '../../protocol/sessions.proto.js';
+import { RequestWriter, decodeEvent, type Operation } from '../protocol/operations.js';
+import type { ServiceConnection } from '../protocol/service-connection.js';
+import { Events, FRAGMENT_BYTES, Requests } from '../protocol/sessions.js';
+import { Output, type OutputEntry } from '../protocol/sessions.proto.js';
 
 export interface ChannelListener {
   entries(entries: readonly OutputEntry[]): void;

@@ -1,5 +1,5 @@
 import { printable } from '../../base/printable.js';
-import type { ClusterIdentity, NodeState } from '../../protocol/sessions.proto.js';
+import type { ClusterIdentity, NodeState } from '../protocol/sessions.proto.js';
 
 /**
  * Remembers the cluster that a client has used. Its locks and revisions mean nothing in another one.

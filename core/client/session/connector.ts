@@ -1,6 +1,6 @@
 import type { Timer } from '../../base/clock.js';
 import { isStarting } from '../../base/errors.js';
-import { ClusterError } from '../../protocol/cluster-error.js';
+import { ClusterError } from '../protocol/cluster-error.js';
 import type { LibraryBindings } from '../ais/library.js';
 import { Channel, type ChannelListener } from './channel.js';
 import { causeOf, connectError } from './errors.js';

@@ -1,6 +1,6 @@
 import { CsError, CsErrorCode, messageOf } from '../../base/errors.js';
-import { ClusterError } from '../../protocol/cluster-error.js';
-import { sessionTextOf } from '../../protocol/connection-errors.js';
+import { ClusterError } from '../protocol/cluster-error.js';
+import { sessionTextOf } from '../protocol/connection-errors.js';
 import { isAbsentDaemon, isForeignDaemon } from '../libqb/daemon-user.js';
 
 const CODES = new Map<number, string>([

@@ -1,6 +1,6 @@
 import type { Timer } from '../../base/clock.js';
 import { Fifo } from '../../base/fifo.js';
-import type { OutputEntry } from '../../protocol/sessions.proto.js';
+import type { OutputEntry } from '../protocol/sessions.proto.js';
 import type { SessionBindings } from './bindings.js';
 
 /**

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
-import { requestMessage } from '../../protocol/client-message.js';
-import type { ServiceConnection } from '../../protocol/service-connection.js';
-import { Nothing, viewed, type Notice } from '../../protocol/operations.js';
+import { requestMessage } from '../protocol/client-message.js';
+import type { ServiceConnection } from '../protocol/service-connection.js';
+import { Nothing, viewed, type Notice } from '../protocol/operations.js';
 import {
   ClusterError,
   MAX_REQUEST_BYTES,
@@ -12,7 +12,7 @@ import {
   change,
   type CallKind,
   type SessionOperation,
-} from '../../protocol/sessions.js';
+} from '../protocol/sessions.js';
 import {
   CallBatch,
   ChangeBatch,
@@ -20,7 +20,7 @@ import {
   type Attached,
   type NodeState,
   type OutputEntry,
-} from '../../protocol/sessions.proto.js';
+} from '../protocol/sessions.proto.js';
 import type { SessionBindings, SessionOptions } from './bindings.js';
 import { CallQueue } from './call-queue.js';
 import { PendingCall, type CallOptions } from './call.js';

@@ -2,9 +2,9 @@ import { lstatSync, statSync, type Stats } from 'node:fs';
 import { dirname } from 'node:path';
 import { CsError, messageOf } from '../../base/errors.js';
 import { socketAddress } from '../../platform/unix-socket.js';
-import type { ServiceConnection } from '../../protocol/service-connection.js';
-import { ownRunDirectory } from '../../protocol/socket-path.js';
-import { streamPath } from '../../protocol/stream.js';
+import type { ServiceConnection } from '../protocol/service-connection.js';
+import { ownRunDirectory } from '../protocol/socket-path.js';
+import { streamPath } from '../protocol/stream.js';
 import { absentDaemon, foreignDaemon, mayRunDaemon } from '../libqb/daemon-user.js';
 import { StreamWire, type WireOptions } from './wire.js';
 

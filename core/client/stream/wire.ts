@@ -1,14 +1,14 @@
 import { connect, type Socket } from 'node:net';
 import { deferred } from '../../base/deferred.js';
 import { CsError } from '../../base/errors.js';
-import { lostConnection } from '../../protocol/connection-errors.js';
+import { lostConnection } from '../protocol/connection-errors.js';
 import { processId } from '../../platform/namespaces.js';
 import { readNow } from '../../platform/unix-socket.js';
-import { ClientConnection, type Wire } from '../../protocol/client-connection.js';
-import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
-import type { ServiceConnection } from '../../protocol/service-connection.js';
-import { EXPECTED, FrameKind, FrameReader, encodeFrame, type Expected, type Frame } from '../../protocol/stream.js';
-import { End, Greeting, Open } from '../../protocol/stream.proto.js';
+import { ClientConnection, type Wire } from '../protocol/client-connection.js';
+import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
+import type { ServiceConnection } from '../protocol/service-connection.js';
+import { EXPECTED, FrameKind, FrameReader, encodeFrame, type Expected, type Frame } from '../protocol/stream.js';
+import { End, Greeting, Open } from '../protocol/stream.proto.js';
 
 /** The most reads of one poll, so that a busy node cannot hold the program in it. */
 const POLL_READS = 32;

@@ -1,6 +1,6 @@
 import { messageOf } from '../../base/errors.js';
 import type { Arming, Power, Watchdog } from '../../base/power.js';
-import type { CapabilityUser } from '../../host/capabilities.js';
+import type { CapabilityUser } from '../../host/contract/capabilities.js';
 import type { LocalPower } from '../machine/local-power.js';
 import type { EventPorts } from './event-ports.js';
 

@@ -1,4 +1,4 @@
-import type { CapabilityUser } from '../../host/capabilities.js';
+import type { CapabilityUser } from '../../host/contract/capabilities.js';
 
 /** An external event for an engine. It is plain data, so that the flight recorder can write it. */
 export interface OutsideEvent {

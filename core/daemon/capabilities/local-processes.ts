@@ -7,7 +7,7 @@ import type {
   RunningProcess,
   WatchedEnd,
 } from '../../base/processes.js';
-import type { CapabilityUser } from '../../host/capabilities.js';
+import type { CapabilityUser } from '../../host/contract/capabilities.js';
 import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import type { ProcessHelper } from '../process-helper/helper.js';

@@ -3,7 +3,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { attempt, messageOf } from '../../base/errors.js';
 import type { ListeningSocket, ListenOptions, SocketEvent, Sockets } from '../../base/sockets.js';
-import type { CapabilityUser } from '../../host/capabilities.js';
+import type { CapabilityUser } from '../../host/contract/capabilities.js';
 import { removeDeadSocket } from '../../platform/dead-socket.js';
 import { loadNative } from '../../platform/native.js';
 import type { EventPort, EventPorts } from './event-ports.js';

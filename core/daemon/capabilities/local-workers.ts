@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
-import type { CapabilityUser } from '../../host/capabilities.js';
+import type { CapabilityUser } from '../../host/contract/capabilities.js';
 import { optionalNative } from '../../platform/native.js';
 import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
 import type { EventPorts } from './event-ports.js';

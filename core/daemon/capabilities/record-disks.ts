@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { maskedValue } from '../../base/passwords.js';
 import type { RecordDisk, RecordResult } from '../../base/record-disk.js';
-import type { CapabilityUser } from '../../host/capabilities.js';
+import type { CapabilityUser } from '../../host/contract/capabilities.js';
 import { RecordDirectory } from '../../platform/record-directory.js';
 import type { EventPorts } from './event-ports.js';
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { diskDirectoryOf, snapshotDirectoryOf, type ServiceDisk } from '../../base/service-disk.js';
-import type { CapabilityUser } from '../../host/capabilities.js';
+import type { CapabilityUser } from '../../host/contract/capabilities.js';
 import { DirectoryDisk } from '../../platform/directory-disk.js';
 import type { EventPorts } from './event-ports.js';
 

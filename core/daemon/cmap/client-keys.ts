@@ -1,6 +1,6 @@
-import type { ClientSession } from '../../host/client-session.js';
-import type { ChoraleNode } from '../../node/node.js';
-import { numberValue, stringValue, type NumericType } from '../../protocol/cmap.js';
+import type { ClientSession } from '../../host/clients/client-session.js';
+import type { ChoraleNode } from '../node/node.js';
+import { numberValue, stringValue, type NumericType } from '../../services/cmap/protocol.js';
 import { ValueType, type StatisticsMap } from '../../services/cmap/index.js';
 
 const { I32, U32, U64 } = ValueType;

@@ -1,8 +1,8 @@
-import type { ClusterConfig } from '../../config/model.js';
-import type { LinkStatistics } from '../../knet/status.js';
-import type { Handling } from '../../knet/traffic.js';
+import type { ClusterConfig } from '../config/model.js';
+import type { LinkStatistics } from '../../totem/knet/status.js';
+import type { Handling } from '../../totem/knet/traffic.js';
 import { ValueType, type StatisticsMap } from '../../services/cmap/index.js';
-import type { NumericType } from '../../protocol/cmap.js';
+import type { NumericType } from '../../services/cmap/protocol.js';
 import type { LinkReadings } from '../machine/machine-store.js';
 
 const KINDS = ['data', 'ping', 'pong', 'pmtu'] as const;

@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/clock.js';
-import { durableStatusOf } from '../../monitoring/overview/durable-views.js';
-import type { ChoraleNode } from '../../node/node.js';
-import type { NumericType } from '../../protocol/cmap.js';
-import { MAX_CONTINUOUS_GATHER } from '../../protocol/node-status.js';
+import { durableStatusOf } from '../monitoring/overview/durable-views.js';
+import type { ChoraleNode } from '../node/node.js';
+import type { NumericType } from '../../services/cmap/protocol.js';
+import { MAX_CONTINUOUS_GATHER } from '../../client/protocol/node-status.js';
 import { ValueType, type StatisticsMap } from '../../services/cmap/index.js';
 import type { RingStatistics } from '../../totem/srp/statistics.js';
 

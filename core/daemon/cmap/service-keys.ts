@@ -1,5 +1,5 @@
 import { DEPLOYMENTS_SERVICE_ID, SHARED_SERVICE_ID } from '../../base/service-table.js';
-import type { PluginHost } from '../../host/plugin-host.js';
+import type { PluginHost } from '../../host/loading/plugin-host.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import { ValueType, type Icmap } from '../../services/cmap/index.js';
 

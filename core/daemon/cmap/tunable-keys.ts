@@ -1,6 +1,6 @@
-import { ConfigError } from '../../config/errors.js';
-import type { ClusterConfig } from '../../config/model.js';
-import { isTunable, retune } from '../../config/retune.js';
+import { ConfigError } from '../config/errors.js';
+import type { ClusterConfig } from '../config/model.js';
+import { isTunable, retune } from '../config/retune.js';
 import { entryOf } from '../../services/cmap/index.js';
 import type { Composition } from '../parts/part.js';
 

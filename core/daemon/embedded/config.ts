@@ -1,7 +1,7 @@
-import { assignment, section, type Section } from '../../config/directive-tree.js';
-import { loadConfig, type LoadedConfig } from '../../config/load.js';
-import type { EmbeddedSettings } from '../../protocol/embedded.js';
-import { EMBEDDED_SOURCE } from '../../protocol/embedded-settings.js';
+import { assignment, section, type Section } from '../config/directive-tree.js';
+import { loadConfig, type LoadedConfig } from '../config/load.js';
+import type { EmbeddedSettings } from '../../client/protocol/embedded.js';
+import { EMBEDDED_SOURCE } from '../../client/protocol/embedded-settings.js';
 import { embeddedHost } from './host.js';
 
 const ORIGIN = { file: EMBEDDED_SOURCE, line: 0 };

@@ -1,4 +1,4 @@
-import type { ChoraleNode } from '../../node/node.js';
+import type { ChoraleNode } from '../node/node.js';
 import type { VotequorumEngine } from '../../services/votequorum/index.js';
 import { definePart, type Part } from '../parts/part.js';
 

@@ -1,9 +1,9 @@
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Environment, NumericAddress } from '../../config/environment.js';
-import { thisHost } from '../../config/host.js';
-import { isLocalAddress } from '../../config/node-addresses.js';
-import type { EmbeddedSettings } from '../../protocol/embedded.js';
+import type { Environment, NumericAddress } from '../config/environment.js';
+import { thisHost } from '../config/host.js';
+import { isLocalAddress } from '../config/node-addresses.js';
+import type { EmbeddedSettings } from '../../client/protocol/embedded.js';
 
 /** A container's name may be published only after its program has started. */
 const OWN_NAME_MS = 5000;

@@ -2,12 +2,12 @@ import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { concat } from '../../base/bytes.js';
 import { CsError, adviceOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-transport.js';
-import { OrderedRequests, type MulticastOrder, type Multicaster } from '../../host/multicast-order.js';
+import type { ClientChannel, ClientGate, ClientPort } from '../../host/contract/client-transport.js';
+import { OrderedRequests, type MulticastOrder, type Multicaster } from '../../host/clients/multicast-order.js';
 import { ClientBacklog, type BacklogPool } from '../../host/queues/client-backlog.js';
 import type { EventBuffer } from '../../host/queues/event-queue.js';
-import type { EventList, SharedEvent } from '../../protocol/list.js';
-import type { PortAnswer, PortRequest } from '../../protocol/embedded.js';
+import type { EventList, SharedEvent } from '../../client/protocol/list.js';
+import type { PortAnswer, PortRequest } from '../../client/protocol/embedded.js';
 
 /** Further events stay in the backlog while the program has not taken this much. */
 const WINDOW_BYTES = 1024 * 1024;

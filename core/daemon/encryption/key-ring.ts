@@ -1,6 +1,6 @@
 import type { Logger } from '../../base/logger.js';
-import { isOwnCipher, type Encryption } from '../../config/encryption.js';
-import type { CipherOverhead } from '../../knet/sizes.js';
+import { isOwnCipher, type Encryption } from '../config/encryption.js';
+import type { CipherOverhead } from '../../totem/knet/sizes.js';
 import { KEY_SLOTS, loadNative, type NativeCryptor } from '../../platform/native.js';
 import { NO_KEY, type KeyId, type KeyStore } from '../../services/cfg/key-store.js';
 import { keyIdOf, leaseKeyOf, withSecret } from './secret.js';

@@ -1,6 +1,6 @@
 import { attempt } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import type { Encryption } from '../../config/encryption.js';
+import type { Encryption } from '../config/encryption.js';
 import { KeyFile } from '../../platform/key-file.js';
 import type { KeyId } from '../../services/cfg/key-store.js';
 import { decryptsAny, type KeyRing } from './key-ring.js';

@@ -1,6 +1,6 @@
 import type { Logger } from '../../base/logger.js';
-import type { Encryption } from '../../config/encryption.js';
-import type { TotemConfig } from '../../config/model.js';
+import type { Encryption } from '../config/encryption.js';
+import type { TotemConfig } from '../config/model.js';
 import type { SuspectSender } from '../../platform/native.js';
 import type { KeyId } from '../../services/cfg/key-store.js';
 import type { KeyRing } from './key-ring.js';

@@ -1,7 +1,7 @@
 import type { Logger } from '../../base/logger.js';
-import { isOwnCipher } from '../../config/encryption.js';
+import { isOwnCipher } from '../config/encryption.js';
 import type { SuspectSender } from '../../platform/native.js';
-import type { RejectedSender, RejectedView } from '../../protocol/control.proto.js';
+import type { RejectedSender, RejectedView } from '../../client/protocol/control.proto.js';
 
 /** A sender is logged at most once in this time, and shown in the status until it has been silent for as long. */
 const WINDOW_MS = 60_000;

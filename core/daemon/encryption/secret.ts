@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { messageOf } from '../../base/errors.js';
-import { isOwnCipher } from '../../config/encryption.js';
-import type { KeySource } from '../../config/model.js';
+import { isOwnCipher } from '../config/encryption.js';
+import type { KeySource } from '../config/model.js';
 import { sodium } from '../../platform/sodium.js';
 import { sodiumCipher } from '../../platform/sodium-cipher.js';
 import type { KeyId } from '../../services/cfg/key-store.js';

@@ -1,10 +1,10 @@
-import { FrameMemory } from '../../net/frame-memory.js';
-import { framePoolOf } from '../../net/frame-pool.js';
-import { SelfLoop } from '../../net/self-loop.js';
-import { UdpLinkSocket } from '../../net/udp-link-socket.js';
+import { FrameMemory } from '../../totem/net/frame-memory.js';
+import { framePoolOf } from '../../totem/net/frame-pool.js';
+import { SelfLoop } from '../../totem/net/self-loop.js';
+import { UdpLinkSocket } from '../../totem/net/udp-link-socket.js';
 import type { Logger } from '../../base/logger.js';
-import type { ClusterConfig } from '../../config/model.js';
-import { KnetTransport, type KnetDependencies, type MessageCodec } from '../../knet/transport.js';
+import type { ClusterConfig } from '../config/model.js';
+import { KnetTransport, type KnetDependencies, type MessageCodec } from '../../totem/knet/transport.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { loadNative, type FrameBuffers } from '../../platform/native.js';
 import type { KeyRing } from '../encryption/key-ring.js';

@@ -1,7 +1,7 @@
-import type { ClusterConfig } from '../../config/model.js';
-import { heartbeatOf } from '../../config/links.js';
-import { RING_RELAY, type KnetOptions } from '../../knet/options.js';
-import type { CipherOverhead } from '../../knet/sizes.js';
+import type { ClusterConfig } from '../config/model.js';
+import { heartbeatOf } from '../config/links.js';
+import { RING_RELAY, type KnetOptions } from '../../totem/knet/options.js';
+import type { CipherOverhead } from '../../totem/knet/sizes.js';
 
 /** The compression method numbers used in packets. */
 const METHODS = { none: 0, zlib: 1, lz4: 2, lz4hc: 3, lzo2: 4, lzma: 5, bzip2: 6, zstd: 7 } as const;

@@ -2,13 +2,13 @@ import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { withScope } from '../../base/ip-address.js';
 import { messageOf } from '../../base/errors.js';
-import { LOW_DELAY, SOCKET_PRIORITY } from '../../net/options.js';
+import { LOW_DELAY, SOCKET_PRIORITY } from '../../totem/net/options.js';
 import {
   canonicalAddress,
   type FailureDetectorLink,
   type FailureDetectorOptions,
-} from '../../net/failure-detector/options.js';
-import type { LeaseRelay, RelayRoutes } from '../../net/lease-relay.js';
+} from '../../totem/net/failure-detector/options.js';
+import type { LeaseRelay, RelayRoutes } from '../../totem/net/lease-relay.js';
 import { loadNative } from '../../platform/native.js';
 import type { LeaseMessage } from '../../totem/failure/lease-agent.js';
 import { decodePacket, encodePacket, PACKET_BYTES, type LeaseKey } from './packet.js';

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Clock } from '../../base/clock.js';
-import { LeaseRelay } from '../../net/lease-relay.js';
+import { LeaseRelay } from '../../totem/net/lease-relay.js';
 import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { LeaseAgent } from '../../totem/failure/lease-agent.js';

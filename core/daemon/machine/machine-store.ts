@@ -7,10 +7,10 @@ import type { Files } from '../../base/files.js';
 import type { Machine } from '../../base/machine.js';
 import type { Kept, Store } from '../../base/store.js';
 import { decodeText } from '../../base/text-encoding.js';
-import { fileWithoutPasswords } from '../../config/masked-file.js';
-import { decodeConfig } from '../../config/text/decode.js';
-import type { LinkStatistics, LinkStatus } from '../../knet/status.js';
-import { Handling } from '../../knet/traffic.js';
+import { fileWithoutPasswords } from '../config/masked-file.js';
+import { decodeConfig } from '../../platform/text/decode.js';
+import type { LinkStatistics, LinkStatus } from '../../totem/knet/status.js';
+import { Handling } from '../../totem/knet/traffic.js';
 
 /* Machine readings go through the node's store, so that the flight recorder captures them and a replay gets the same values. */
 

@@ -1,11 +1,11 @@
 import { attempt, CsError } from '../../base/errors.js';
 import { includes } from '../../base/grant.js';
-import { thisHost } from '../../config/host.js';
-import { resolveUnknownIds } from '../../config/users.js';
-import { rulesOf, type ClientSession } from '../../host/client-session.js';
-import { describeClient } from '../../host/request-rights.js';
-import { authorize, type AuthorizationRules } from '../../ipc/authorization.js';
-import { NODE } from '../../protocol/node-conditions.js';
+import { thisHost } from '../config/host.js';
+import { resolveUnknownIds } from '../config/users.js';
+import { rulesOf, type ClientSession } from '../../host/clients/client-session.js';
+import { describeClient } from '../../host/clients/request-rights.js';
+import { authorize, type AuthorizationRules } from '../ipc/authorization.js';
+import { NODE } from '../../client/protocol/node-conditions.js';
 import type { DaemonCommands } from '../flight-recorder.js';
 import { ProgramGrants } from '../program-grants.js';
 import { definePart, type Composition, type Part } from './part.js';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { ClusterConfig } from '../../config/model.js';
-import type { ClusterIdentity } from '../../protocol/sessions.proto.js';
+import type { ClusterConfig } from '../config/model.js';
+import type { ClusterIdentity } from '../../client/protocol/sessions.proto.js';
 import { definePurePart, type Composition, type Part } from './part.js';
 import { actionsPart } from './services.js';
 

@@ -1,9 +1,9 @@
 import type { Machine } from '../../base/machine.js';
-import { typeOfKey } from '../../config/cmap-keys.js';
-import { runtimeEntries } from '../../config/entries.js';
-import type { ClusterConfig, CmapEntry } from '../../config/model.js';
-import { providerChecksVersion } from '../../config/quorum.js';
-import type { Plugin } from '../../host/plugin.js';
+import { typeOfKey } from '../config/cmap-keys.js';
+import { runtimeEntries } from '../config/entries.js';
+import type { ClusterConfig, CmapEntry } from '../config/model.js';
+import { providerChecksVersion } from '../config/quorum.js';
+import type { Plugin } from '../../host/contract/plugin.js';
 import { StatisticsMap, cmapPlugin, requireTypes, setEntries, type ClearableKind } from '../../services/cmap/index.js';
 import { publishClients } from '../cmap/client-keys.js';
 import { LinkKeys } from '../cmap/link-keys.js';

@@ -1,4 +1,4 @@
-import { confdbDefaults } from '../../config/cluster-conf/confdb-defaults.js';
+import { confdbDefaults } from '../config/cluster-conf/confdb-defaults.js';
 import { confdbPlugin } from '../../services/confdb/index.js';
 import { definePurePart, type Part } from './part.js';
 

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import { nodeClock } from '../../platform/node-clock.js';
-import { NODE } from '../../protocol/node-conditions.js';
+import { NODE } from '../../client/protocol/node-conditions.js';
 import { LOW_DISK_BYTES, diskSpace, type DiskSpace } from '../node-report.js';
 import { dependencies } from './dependencies.js';
 import { definePart, type Part } from './part.js';

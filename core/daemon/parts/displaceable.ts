@@ -1,4 +1,4 @@
-import type { Plugin } from '../../host/plugin.js';
+import type { Plugin } from '../../host/contract/plugin.js';
 import type { Composition } from './part.js';
 
 /**

@@ -1,7 +1,7 @@
 import { carriesCommands } from '../../base/service-table.js';
-import { exposureOf, needsEncryption } from '../../config/exposure.js';
-import type { ClusterConfig } from '../../config/model.js';
-import { DEPLOYMENTS } from '../../protocol/deployment.js';
+import { exposureOf, needsEncryption } from '../config/exposure.js';
+import type { ClusterConfig } from '../config/model.js';
+import { DEPLOYMENTS } from '../../client/protocol/deployment.js';
 import { NO_KEY, type KeyStore } from '../../services/cfg/key-store.js';
 import { networkPart } from './network.js';
 import { defineKey, definePart, type Composition, type Part } from './part.js';

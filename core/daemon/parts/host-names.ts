@@ -1,5 +1,5 @@
-import { withAddress, type LinkAddress } from '../../config/host-names.js';
-import { thisHost } from '../../config/host.js';
+import { withAddress, type LinkAddress } from '../config/host-names.js';
+import { thisHost } from '../config/host.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NameWatch } from '../name-watch.js';
 import { failureDetectorPart, networkPart, peersPart } from './network.js';

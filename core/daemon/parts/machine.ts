@@ -1,15 +1,15 @@
 import type { Disk } from '../../base/disk.js';
 import type { Logger } from '../../base/logger.js';
 import { IDLE_DISK } from '../../base/service-disk.js';
-import type { ClusterConfig } from '../../config/model.js';
+import type { ClusterConfig } from '../config/model.js';
 import { WriteBehindStore } from '../../host/write-behind-store.js';
-import { tryLogFiles } from '../../log/logging.js';
+import { tryLogFiles } from '../log/logging.js';
 import { FileDisk } from '../../platform/file-disk.js';
 import { isOneDirectory } from '../../platform/mounts.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
 import { SharedDisk } from '../../platform/shared-disk.js';
-import type { StateLock } from '../../state/lock.js';
+import type { StateLock } from '../state/lock.js';
 import { EventPorts } from '../capabilities/event-ports.js';
 import { daemonCapabilities, replayedCapabilities } from '../capabilities/index.js';
 import { localRecordDisks } from '../capabilities/record-disks.js';

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
-import type { CapabilityUser } from '../../host/capabilities.js';
-import type { MaintenanceReply, MaintenanceRequest } from '../../protocol/maintenance.js';
-import { Refusal } from '../../protocol/refusals.js';
+import type { CapabilityUser } from '../../host/contract/capabilities.js';
+import type { MaintenanceReply, MaintenanceRequest } from '../../client/protocol/maintenance.js';
+import { Refusal } from '../../client/protocol/refusals.js';
 import { START_CHECK, maintenanceOf, type StartCheck } from '../../services/maintenance/contract.js';
 import type { MaintenanceEngine } from '../../services/maintenance/engine.js';
 import { maintenancePlugin } from '../../services/maintenance/index.js';

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
-import { loadEncryption } from '../../config/load.js';
-import type { Answers } from '../../net/failure-detector/liveness-connections.js';
-import { AloneTransport } from '../../net/alone-transport.js';
-import { TcpFailureDetector } from '../../net/failure-detector/tcp-failure-detector.js';
+import { loadEncryption } from '../config/load.js';
+import type { Answers } from '../../totem/net/failure-detector/liveness-connections.js';
+import { AloneTransport } from '../../totem/net/alone-transport.js';
+import { TcpFailureDetector } from '../../totem/net/failure-detector/tcp-failure-detector.js';
 import { optionalNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import type { CfgEngine, KeyId } from '../../services/cfg/index.js';

@@ -1,6 +1,6 @@
-import { ChoraleNode, type NodeBindings } from '../../node/node.js';
+import { ChoraleNode, type NodeBindings } from '../node/node.js';
 import { nodeClock } from '../../platform/node-clock.js';
-import { RecordedNode } from '../../recorder/recorded-node.js';
+import { RecordedNode } from '../recorder/recorded-node.js';
 import { openFlightRecorder } from '../flight-recorder.js';
 import { recorderKey } from './dependencies.js';
 import { networkPart } from './network.js';

@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { rethrowViolation } from '../../base/invariant.js';
 import { CsErrorCode, messageOf } from '../../base/errors.js';
-import { loadConfig } from '../../config/load.js';
-import type { ClusterConfig } from '../../config/model.js';
-import { reloadConfig } from '../../config/reload.js';
-import { decodeConfig } from '../../config/text/decode.js';
-import { NODE } from '../../protocol/node-conditions.js';
-import type { Overview } from '../../protocol/overview.js';
+import { loadConfig } from '../config/load.js';
+import type { ClusterConfig } from '../config/model.js';
+import { reloadConfig } from '../config/reload.js';
+import { decodeConfig } from '../../platform/text/decode.js';
+import { NODE } from '../../client/protocol/node-conditions.js';
+import type { Overview } from '../../client/protocol/overview.js';
 import type { CfgActions, ReloadProgress } from '../../services/cfg/index.js';
 import { withoutKey, type DaemonCommands } from '../flight-recorder.js';
 import { NodePlugins, type PluginChanges } from '../node-plugins.js';

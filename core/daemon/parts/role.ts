@@ -1,4 +1,4 @@
-import type { ClusterConfig } from '../../config/model.js';
+import type { ClusterConfig } from '../config/model.js';
 import type { openNodeTransport } from '../node-transport.js';
 import type { PartDefinition } from './part.js';
 

@@ -1,12 +1,12 @@
 import type { Clock } from '../../base/clock.js';
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import type { Logger } from '../../base/logger.js';
-import type { QuorumView } from '../../host/plugin.js';
-import { IsolatedTransport } from '../../net/isolated-transport.js';
-import type { Transport } from '../../net/transport.js';
+import type { QuorumView } from '../../host/contract/plugin.js';
+import { IsolatedTransport } from '../../totem/net/isolated-transport.js';
+import type { Transport } from '../../totem/net/transport.js';
 import { findProcess } from '../../platform/find-process.js';
 import { nodeClock } from '../../platform/node-clock.js';
-import { hasHostNames } from '../../protocol/libqb/names.js';
+import { hasHostNames } from '../../client/protocol/libqb/names.js';
 import { dependencies } from './dependencies.js';
 import { nodesIn, peersPart } from './network.js';
 import { definePart, type Part } from './part.js';

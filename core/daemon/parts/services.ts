@@ -1,6 +1,6 @@
 import { CsErrorCode } from '../../base/errors.js';
-import type { ClusterConfig } from '../../config/model.js';
-import { FlightData } from '../../monitoring/overview/flight-data.js';
+import type { ClusterConfig } from '../config/model.js';
+import { FlightData } from '../monitoring/overview/flight-data.js';
 import { stateLines } from '../process/state-dump.js';
 import { dependencies, type DaemonActions } from './dependencies.js';
 import { networkPart } from './network.js';

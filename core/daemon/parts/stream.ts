@@ -1,11 +1,11 @@
 import { CsError, messageOf } from '../../base/errors.js';
-import { checkResources, descriptorLimit } from '../../ipc/admission.js';
-import { authorize } from '../../ipc/authorization.js';
-import { StreamServer, type StreamAccess } from '../../ipc/stream/server.js';
+import { checkResources, descriptorLimit } from '../ipc/admission.js';
+import { authorize } from '../ipc/authorization.js';
+import { StreamServer, type StreamAccess } from '../ipc/stream/server.js';
 import { optionalNative, type NativeAddon } from '../../platform/native.js';
-import { SESSIONS } from '../../protocol/sessions.js';
-import { prepareDirectory } from '../../protocol/socket-path.js';
-import { streamPath } from '../../protocol/stream.js';
+import { SESSIONS } from '../../client/protocol/sessions.js';
+import { prepareDirectory } from '../../client/protocol/socket-path.js';
+import { streamPath } from '../../client/protocol/stream.js';
 import { accessRules } from './access.js';
 import { dependencies } from './dependencies.js';
 import { definePart, type Composition, type Part } from './part.js';

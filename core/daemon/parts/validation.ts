@@ -1,14 +1,14 @@
 import { overlapOf, type Overlap } from '../../base/quorum-overlap.js';
-import type { ClusterConfig } from '../../config/model.js';
-import { Source, isSameFault, isWarning, textsOf, type Fault } from '../../config/validation/faults.js';
-import { quorumFaults, votingIn } from '../../config/validation/quorum-faults.js';
+import type { ClusterConfig } from '../config/model.js';
+import { Source, isSameFault, isWarning, textsOf, type Fault } from '../config/validation/faults.js';
+import { quorumFaults, votingIn } from '../config/validation/quorum-faults.js';
 import {
   decodeFaults,
   validatorCommand,
   type Candidate,
   type Restart,
-} from '../../config/validation/validator-process.js';
-import type { Overview } from '../../protocol/overview.js';
+} from '../config/validation/validator-process.js';
+import type { Overview } from '../../client/protocol/overview.js';
 import { basicFaults } from '../process/basic-faults.js';
 import { dependencies } from './dependencies.js';
 import { helperPart } from './machine.js';

@@ -1,8 +1,8 @@
 import { causesOf } from '../../base/errors.js';
-import type { ClusterConfig } from '../../config/model.js';
-import { Source, type Fault } from '../../config/validation/faults.js';
-import { quorumFaults } from '../../config/validation/quorum-faults.js';
-import type { StartError } from '../../host/errors.js';
+import type { ClusterConfig } from '../config/model.js';
+import { Source, type Fault } from '../config/validation/faults.js';
+import { quorumFaults } from '../config/validation/quorum-faults.js';
+import type { StartError } from '../../host/contract/errors.js';
 import { KeyFileError } from '../encryption/secret.js';
 import { DaemonExit } from './exit-codes.js';
 import { hostWarnings, missingOnHost, toleratedOnHost, type Call } from './requirements.js';

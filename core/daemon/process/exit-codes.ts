@@ -1,4 +1,4 @@
-import { ExitCode } from '../../host/errors.js';
+import { ExitCode } from '../../host/contract/errors.js';
 
 /** The exit codes of choraled. The numbers are Corosync's; docs/reference/errors.md lists them. */
 export const DaemonExit = {

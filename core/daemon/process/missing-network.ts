@@ -3,13 +3,13 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { attempt } from '../../base/errors.js';
-import { familyOf, isOnNetworkOf, scopeOf, withoutZone } from '../../config/addresses.js';
-import type { LocalAddress } from '../../config/environment.js';
-import type { ConfigError } from '../../config/errors.js';
-import type { ClusterConfig } from '../../config/model.js';
+import { familyOf, isOnNetworkOf, scopeOf, withoutZone } from '../config/addresses.js';
+import type { LocalAddress } from '../config/environment.js';
+import type { ConfigError } from '../config/errors.js';
+import type { ClusterConfig } from '../config/model.js';
 import { interfaceEntries } from '../../platform/interfaces.js';
 import { loadNative } from '../../platform/native.js';
-import { readOwner } from '../../state/owner.js';
+import { readOwner } from '../state/owner.js';
 
 /** The wait of a host that has a network, and has never been a node of the file. */
 export const DOUBT_MS = 60_000;

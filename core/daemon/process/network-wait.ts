@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from '../../base/logger.js';
-import { ConfigError, formatProblem, type ProcessConfig } from '../../config/errors.js';
-import { thisHost } from '../../config/host.js';
-import type { LoadedConfig } from '../../config/load.js';
+import { ConfigError, formatProblem, type ProcessConfig } from '../config/errors.js';
+import { thisHost } from '../config/host.js';
+import type { LoadedConfig } from '../config/load.js';
 import { loadNative } from '../../platform/native.js';
 import { DOUBT_MS, missingAddress, patienceFor } from './missing-network.js';
 import type { StartReport } from './start-report.js';

@@ -1,6 +1,6 @@
-import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
-import { JOIN_SCHEME } from '../../config/sources/join.js';
-import { defaultSource } from '../../config/sources/default.js';
+import { DEFAULT_CONFIG_FILE } from '../config/default-file.js';
+import { JOIN_SCHEME } from '../config/sources/join.js';
+import { defaultSource } from '../config/sources/default.js';
 import { Command, CommanderError, Option } from 'commander';
 
 /** The parsed command line of `choraled`. */

@@ -1,7 +1,7 @@
 import { unlinkSync } from 'node:fs';
-import { StartError } from '../../host/errors.js';
+import { StartError } from '../../host/contract/errors.js';
 import { attempt, messageOf } from '../../base/errors.js';
-import { prepareDirectory } from '../../protocol/socket-path.js';
+import { prepareDirectory } from '../../client/protocol/socket-path.js';
 import type { NativeAddon } from '../../platform/native.js';
 import { DaemonExit } from './exit-codes.js';
 

@@ -1,5 +1,5 @@
 import type { Logger } from '../../base/logger.js';
-import type { SystemConfig, TotemConfig } from '../../config/model.js';
+import type { SystemConfig, TotemConfig } from '../config/model.js';
 import { messageOf } from '../../base/errors.js';
 import type { NativeAddon } from '../../platform/native.js';
 import { ControlGroup, type RealTimeBudget } from './control-group.js';

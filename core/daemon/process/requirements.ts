@@ -1,15 +1,15 @@
 import { accessSync, constants, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { isLoopback } from '../../config/http.js';
+import { isLoopback } from '../config/http.js';
 import { CLUSTER_DOCUMENT_KEY } from '../../base/cluster-document.js';
-import type { ClusterConfig } from '../../config/model.js';
-import { discoversNodes } from '../../config/nodes.js';
-import { StartError } from '../../host/errors.js';
+import type { ClusterConfig } from '../config/model.js';
+import { discoversNodes } from '../config/nodes.js';
+import { StartError } from '../../host/contract/errors.js';
 import { messageOf } from '../../base/errors.js';
-import { checkDirectory, socketPath } from '../../protocol/socket-path.js';
+import { checkDirectory, socketPath } from '../../client/protocol/socket-path.js';
 import { locateState, refusalOf } from '../../migrations/files/state-location.js';
-import { LARGE_FRAME_BYTES } from '../../net/frame-memory.js';
-import { framePoolOf } from '../../net/frame-pool.js';
+import { LARGE_FRAME_BYTES } from '../../totem/net/frame-memory.js';
+import { framePoolOf } from '../../totem/net/frame-pool.js';
 import { loadNative } from '../../platform/native.js';
 import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
 import {
@@ -17,10 +17,10 @@ import {
   emptyFileWarnings,
   readAccessTokens,
   throwTokenFaults,
-} from '../../monitoring/http/access-tokens.js';
-import { checkHttpFiles } from '../../monitoring/http/secrets.js';
-import { StateDirectoryInUse } from '../../state/lock.js';
-import { ForeignState } from '../../state/ownership.js';
+} from '../monitoring/http/access-tokens.js';
+import { checkHttpFiles } from '../monitoring/http/secrets.js';
+import { StateDirectoryInUse } from '../state/lock.js';
+import { ForeignState } from '../state/ownership.js';
 import type { Role } from '../parts/role.js';
 import { DaemonExit } from './exit-codes.js';
 import { partitionWarning } from './infiniband-partition.js';

@@ -1,5 +1,5 @@
-import { ForwardingTransport } from '../../net/forwarding-transport.js';
-import type { FrameBatch, Peer, Transport } from '../../net/transport.js';
+import { ForwardingTransport } from '../../totem/net/forwarding-transport.js';
+import type { FrameBatch, Peer, Transport } from '../../totem/net/transport.js';
 import { FrameType, byteOrderOf, frameTypeOf, senderOf } from '../../totem/wire/header.js';
 
 /**

@@ -1,5 +1,5 @@
-import type { ClusterConfig } from '../../config/model.js';
-import type { Peer, Transport } from '../../net/transport.js';
+import type { ClusterConfig } from '../config/model.js';
+import type { Peer, Transport } from '../../totem/net/transport.js';
 import { MAX_MEMBERS } from '../../totem/wire/header.js';
 import { peersOf } from '../node-options.js';
 import { ListeningTransport } from './listening-transport.js';

@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.js';
 import type { Fencing } from '../../base/fencing.js';
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import type { RingContact } from '../../base/ring.js';
-import type { AbsentNodes, QuorumRules, StopProof } from '../durability.js';
+import type { AbsentNodes, QuorumRules, StopProof } from '../contract/durability.js';
 
 export interface AbsenceSources {
   readonly nodeId: number;

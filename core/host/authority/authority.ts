@@ -1,4 +1,4 @@
-import type { PluginContext, QuorumView } from '../plugin.js';
+import type { PluginContext, QuorumView } from '../contract/plugin.js';
 
 /** @internal The service that stores the voters on a node without the coordination service. */
 export const VOTER_RECORD = 'authority';

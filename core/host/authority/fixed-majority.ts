@@ -1,4 +1,4 @@
-import { mayBePair, type QuorumRules } from '../durability.js';
+import { mayBePair, type QuorumRules } from '../contract/durability.js';
 
 /** @internal Whether the voters are fixed, and no ring can have the authority without one of these nodes. */
 export function isFixedMajority(nodes: readonly number[], rules: QuorumRules): boolean {

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import type { RingContact } from '../../base/ring.js';
-import type { TieBreaker } from '../durability.js';
+import type { TieBreaker } from '../contract/durability.js';
 
 /** A shorter lease would end at an ordinary pause of the daemon. */
 const MIN_LEASE_MS = 800;

@@ -5,7 +5,7 @@ import {
   isNearLimit,
   type ReaderTimeouts,
 } from '../../base/reader-state.js';
-import type { EventList, SharedEvent } from '../../protocol/list.js';
+import type { EventList, SharedEvent } from '../../client/protocol/list.js';
 import { BacklogThrottle } from './backlog-throttle.js';
 import { BlockPool, QueueBudget } from './block-pool.js';
 import { SharedLogs } from './event-log.js';

@@ -1,7 +1,7 @@
 import { setU32, u32At } from '../../base/bytes.js';
 import { Fifo } from '../../base/fifo.js';
 import { MessageView } from '../../base/message-view.js';
-import { EventList, type SharedEvent } from '../../protocol/list.js';
+import { EventList, type SharedEvent } from '../../client/protocol/list.js';
 import { EventLog, RECORD_HEADER_BYTES, type LogBlock, type SharedLogs } from './event-log.js';
 import type { QueueBudget } from './block-pool.js';
 

@@ -1,7 +1,7 @@
 import { Fifo } from '../../base/fifo.js';
 import { MessageView } from '../../base/message-view.js';
 import type { Steps, TurnTask } from '../../base/turns.js';
-import type { RequestTurns } from '../client-service.js';
+import type { RequestTurns } from '../clients/client-service.js';
 import type { TimeSlice } from './time-slice.js';
 import type { ServiceTurns } from './scheduler.js';
 import { StepSequence } from './step-sequence.js';

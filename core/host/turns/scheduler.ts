@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { synchronous } from '../../base/synchronous.js';
 import { finishSteps, type Steps, type TurnQueue, type TurnTask, type Turns } from '../../base/turns.js';
-import type { Guard } from '../clock-scope.js';
+import type { Guard } from '../loading/clock-scope.js';
 import { TimeSlice } from './time-slice.js';
 import { StepSequence } from './step-sequence.js';
 

@@ -2,7 +2,7 @@ import { isCmapKey } from '../../base/cmap-key.js';
 import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { Store } from '../../base/store.js';
-import { checkValue, readNumber, VALUE_LIMIT, ValueType, type CmapValue } from '../../protocol/cmap.js';
+import { checkValue, readNumber, VALUE_LIMIT, ValueType, type CmapValue } from '../../services/cmap/protocol.js';
 import { Entry, Stored, type Version } from './cluster-map.proto.js';
 
 /** The hidden entry of a copy that has met the durable map. Release 0.2 had no durable map. */

@@ -2,11 +2,11 @@ import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import type { Store } from '../../base/store.js';
-import { cmapKey, cmapSize, type DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
-import type { CmapKey } from '../../coordination/protocol/map.proto.js';
-import type { ServiceRing } from '../../host/service-engine.js';
-import { sameValue, type CmapValue } from '../../protocol/cmap.js';
-import { bodyOf } from '../../protocol/packet.js';
+import { cmapKey, cmapSize, type DurableKeys } from '../../features/coordination/engine/map/cluster-keys.js';
+import type { CmapKey } from '../../features/coordination/protocol/map.proto.js';
+import type { ServiceRing } from '../../host/contract/service-engine.js';
+import { sameValue, type CmapValue } from '../../services/cmap/protocol.js';
+import { bodyOf } from '../../client/protocol/packet.js';
 import { ClusterMapFile, compareVersions, type Copy } from './cluster-map-file.js';
 import { Hello, type Version } from './cluster-map.proto.js';
 

@@ -17,7 +17,7 @@ import { isSharedWithCorosync, type StandardDirs } from '../../base/standard-dir
 import { createDirectory } from '../../platform/create-directory.js';
 import { replaceFile } from '../../platform/durable-file.js';
 import { isOneDirectory, isWithin, readMounts } from '../../platform/mounts.js';
-import { StateLock } from '../../state/lock.js';
+import { StateLock } from '../../daemon/state/lock.js';
 import { COPIED, COPYING, LOCK, locateState, movedTo, namesIn, namesToMove } from './state-location.js';
 
 /**

@@ -1,6 +1,6 @@
-import type { LimitRules } from '../../coordination/budget/budget.js';
-import { TOO_MANY_KEYS } from '../../coordination/protocol/idempotency.js';
-import { ClusterError } from '../../protocol/cluster-error.js';
+import type { LimitRules } from '../../features/coordination/budget/budget.js';
+import { TOO_MANY_KEYS } from '../../features/coordination/protocol/idempotency.js';
+import { ClusterError } from '../../client/protocol/cluster-error.js';
 
 /** The limits of 0.4.0 and 0.5.0: on keys with timers, on their values, and on the results of idempotency keys. */
 export const FIXED_LIMITS = {

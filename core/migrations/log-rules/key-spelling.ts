@@ -1,7 +1,7 @@
-import { findResult } from '../../coordination/idempotency/results.js';
-import { CHOOSE_SPELLING } from '../../coordination/protocol/idempotency.js';
-import { invalid } from '../../coordination/protocol/values.js';
-import type { Layer } from '../../coordination/store/layer.js';
+import { findResult } from '../../features/coordination/idempotency/results.js';
+import { CHOOSE_SPELLING } from '../../features/coordination/protocol/idempotency.js';
+import { invalid } from '../../features/coordination/protocol/values.js';
+import type { Layer } from '../../features/coordination/store/layer.js';
 import type { PartHost } from '../../replication/sessions/part.js';
 
 /**

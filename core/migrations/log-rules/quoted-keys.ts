@@ -1,4 +1,8 @@
-import type { Idempotency, KeySpellings, SpellingChoice } from '../../coordination/protocol/idempotency.proto.js';
+import type {
+  Idempotency,
+  KeySpellings,
+  SpellingChoice,
+} from '../../features/coordination/protocol/idempotency.proto.js';
 
 /** A satellite whose parent ran release 0.5.0 has kept this failure under the quoted spelling, and the result under the plain one. */
 export const KEPT_WITHOUT_QUOTES =

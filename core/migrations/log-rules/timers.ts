@@ -1,4 +1,4 @@
-import type { Invocation } from '../../coordination/protocol/defined.proto.js';
+import type { Invocation } from '../../features/coordination/protocol/defined.proto.js';
 import type { TimeMark } from '../../replication/deadlines/messages.proto.js';
 import { DeadlineRecord } from '../../replication/messages.proto.js';
 

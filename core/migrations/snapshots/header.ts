@@ -1,5 +1,5 @@
 import { attempt } from '../../base/errors.js';
-import { DEPLOYMENTS } from '../../protocol/deployment.js';
+import { DEPLOYMENTS } from '../../client/protocol/deployment.js';
 import type { SnapshotHeader } from '../../replication/durable/messages.proto.js';
 import { Counters } from '../../replication/sessions/messages.proto.js';
 import { DOWNGRADE_MARK } from '../files/downgrade-mark.js';

@@ -1,10 +1,10 @@
 import type { Condition } from '../../base/conditions.js';
 import { formatRingId, type RingId } from '../../base/ring.js';
 import { isThirdPartyId } from '../../base/service-table.js';
-import type { RepairOptions } from '../../host/durability.js';
-import type { CopyComparisons } from '../../host/in-memory-replica.js';
-import type { PluginContext } from '../../host/plugin.js';
-import { SaError } from '../../protocol/ais/error.js';
+import type { RepairOptions } from '../../host/contract/durability.js';
+import type { CopyComparisons } from '../../host/contract/in-memory-replica.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
+import { SaError } from '../../client/protocol/ais/error.js';
 import { codeName } from '../durable/operations.js';
 import type { Expiries } from '../expiries.js';
 import type { Chunk, Divergence, Hello } from '../messages.proto.js';

@@ -2,7 +2,7 @@ import type { Timer } from '../../base/clock.js';
 import { messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
 import { finishSteps, type Steps, type TurnTask } from '../../base/turns.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import type { Expiries } from '../expiries.js';
 import type { CopyComparison } from '../messages.proto.js';

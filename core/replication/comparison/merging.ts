@@ -1,6 +1,6 @@
 import type { Condition } from '../../base/conditions.js';
-import type { RepairOptions } from '../../host/durability.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { RepairOptions } from '../../host/contract/durability.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import { REPLICATION } from '../conditions.js';
 import { ALREADY_RUNNING, NOT_DIVERGED, type Reaction, type RepairDone } from './reaction.js';
 import { differenceOf, verdictOf, type Answer } from './verdict.js';

@@ -1,5 +1,5 @@
 import type { Condition } from '../../base/conditions.js';
-import type { RepairOptions } from '../../host/durability.js';
+import type { RepairOptions } from '../../host/contract/durability.js';
 import type { Answer } from './verdict.js';
 
 export type RepairDone = (error?: string) => void;

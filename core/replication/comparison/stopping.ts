@@ -1,8 +1,8 @@
 import type { Timer } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
 import { nodeList } from '../../base/node-list.js';
-import type { RepairOptions } from '../../host/durability.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { RepairOptions } from '../../host/contract/durability.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import { REPLICATION } from '../conditions.js';
 import { NOTICE_MS } from '../../host/authority/lease-times.js';
 import type { Divergence, Hello } from '../messages.proto.js';

@@ -1,4 +1,4 @@
-import type { Outbox } from '../../host/outbox.js';
+import type { Outbox } from '../../host/contract/outbox.js';
 import { Fn, NO_EPOCH, pair } from './wire.js';
 
 /**

@@ -1,5 +1,5 @@
 import { nodeList } from '../../base/node-list.js';
-import { stays, type Departure, type DepartureAnswer } from '../../host/departure.js';
+import { stays, type Departure, type DepartureAnswer } from '../../host/contract/departure.js';
 import { mayGoOn } from './authority.js';
 import { ELECTING, type Availability } from './availability.js';
 import { elect } from './election.js';

@@ -1,7 +1,7 @@
 import { nodeList } from '../../base/node-list.js';
-import type { RepairOptions } from '../../host/durability.js';
-import type { Outbox } from '../../host/outbox.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { RepairOptions } from '../../host/contract/durability.js';
+import type { Outbox } from '../../host/contract/outbox.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import { Remedies } from '../comparison/remedies.js';
 import { differenceOf, type Verdict } from '../comparison/verdict.js';
 import { recovering, unavailable, type Availability } from './availability.js';

@@ -1,9 +1,9 @@
 import { synchronous, type Synchronous } from '../../base/synchronous.js';
-import type { DurabilityStatus } from '../../host/durability.js';
-import type { PluginContext } from '../../host/plugin.js';
-import { SUBCLASS_HOOKS } from '../../host/service-engine.js';
-import { SaError } from '../../protocol/ais/error.js';
-import { refuseAsyncOperation, type Codec, type Operation } from '../../protocol/operations.js';
+import type { DurabilityStatus } from '../../host/contract/durability.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
+import { SUBCLASS_HOOKS } from '../../host/contract/service-engine.js';
+import { SaError } from '../../client/protocol/ais/error.js';
+import { refuseAsyncOperation, type Codec, type Operation } from '../../client/protocol/operations.js';
 import type { EngineIdentity, HandlerResult, ReplyTo } from '../engine-types.js';
 import { unwatched } from '../movable-clients.js';
 import { LATER, ReplicatedEngine } from '../replicated-engine.js';

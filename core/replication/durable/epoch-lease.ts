@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { RingContact } from '../../base/ring.js';
 import { NOTICE_MS, UNLISTED, holderLeaseMs, leaseEndOf } from '../../host/authority/lease-times.js';
-import { mayBePair, type AuthorityLease, type ClusterView, type TieBreaker } from '../../host/durability.js';
+import { mayBePair, type AuthorityLease, type ClusterView, type TieBreaker } from '../../host/contract/durability.js';
 import {
   LOWEST_NODE,
   TieRule,

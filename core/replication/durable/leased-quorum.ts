@@ -1,6 +1,6 @@
 import type { Fencing } from '../../base/fencing.js';
 import { authorityOf, type Authority } from '../../host/authority/authority.js';
-import type { PluginContext, QuorumView } from '../../host/plugin.js';
+import type { PluginContext, QuorumView } from '../../host/contract/plugin.js';
 
 /**
  * The node's `Authority` in the form that `QuorumGate` takes. While `hasFencing` holds, the caller waits for the fence service before each

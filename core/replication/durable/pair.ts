@@ -1,5 +1,5 @@
 import type { RingContact } from '../../base/ring.js';
-import type { AbsentNodes, StopProof } from '../../host/durability.js';
+import type { AbsentNodes, StopProof } from '../../host/contract/durability.js';
 import type { Plan } from './election.js';
 import type { StoppedVoter, Voters } from './messages.proto.js';
 import { withWitness } from './voters.js';

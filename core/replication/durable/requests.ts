@@ -1,5 +1,5 @@
-import { RequestPostponed, type ServiceRing } from '../../host/service-engine.js';
-import { SaError, type SaErrorName } from '../../protocol/ais/error.js';
+import { RequestPostponed, type ServiceRing } from '../../host/contract/service-engine.js';
+import { SaError, type SaErrorName } from '../../client/protocol/ais/error.js';
 import type { ReplyTo } from '../engine-types.js';
 import { recovering, type Availability, type UnavailableReason } from './availability.js';
 import { Proposals } from './proposals.js';

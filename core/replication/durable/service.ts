@@ -1,4 +1,4 @@
-import type { SaErrorName } from '../../protocol/ais/error.js';
+import type { SaErrorName } from '../../client/protocol/ais/error.js';
 import type { DurableExpiries } from '../deadlines/durable-expiries.js';
 import type { Timekeeper } from '../deadlines/timekeeper.js';
 import type { ReplyTo } from '../engine-types.js';

@@ -1,4 +1,4 @@
-import { mayBePair } from '../../host/durability.js';
+import { mayBePair } from '../../host/contract/durability.js';
 import { LOWEST_NODE, TieRule } from './authority.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Report, Voters } from './messages.proto.js';

@@ -3,7 +3,7 @@ import type { Timer } from '../../base/clock.js';
 import { invariant, rethrowViolation } from '../../base/invariant.js';
 import type { TurnTask, Turns } from '../../base/turns.js';
 import type { CausalLog } from '../../host/causal/causal-log.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import { StepSequence } from '../../host/turns/step-sequence.js';
 import { hashOf } from '../digest.js';

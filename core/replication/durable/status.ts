@@ -1,6 +1,6 @@
 import { withWarnings, type Condition } from '../../base/conditions.js';
 import { nodeList } from '../../base/node-list.js';
-import type { DurabilityStatus } from '../../host/durability.js';
+import type { DurabilityStatus } from '../../host/contract/durability.js';
 import { REPLICATION } from '../conditions.js';
 import type { Availability } from './availability.js';
 import type { DirectCounters } from './direct/counters.js';

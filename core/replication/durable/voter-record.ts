@@ -1,6 +1,6 @@
 import { SHARED_SERVICE_ID } from '../../base/service-table.js';
 import { VOTER_RECORD } from '../../host/authority/authority.js';
-import { definePlugin, type PluginContext } from '../../host/plugin.js';
+import { definePlugin, type PluginContext } from '../../host/contract/plugin.js';
 import { DurableEngine } from './durable-engine.js';
 
 const SERVICE = { id: SHARED_SERVICE_ID, name: VOTER_RECORD };

@@ -1,5 +1,5 @@
 import { oneStep, type Steps } from '../../base/turns.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import type { Expiries } from '../expiries.js';
 import { copyOf, type KeptState } from '../kept-state.js';

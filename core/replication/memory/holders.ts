@@ -1,6 +1,6 @@
 import { nodeList } from '../../base/node-list.js';
-import { stays, type Departure, type DepartureAnswer } from '../../host/departure.js';
-import type { PluginContext } from '../../host/plugin.js';
+import { stays, type Departure, type DepartureAnswer } from '../../host/contract/departure.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import { NO_STATE } from '../transfer/hellos.js';
 
 /** The members of the last catch-up or fetch by their state, until this node has that. */

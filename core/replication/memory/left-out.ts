@@ -1,5 +1,5 @@
 import type { Steps } from '../../base/turns.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import type { EnginePort } from '../mode.js';
 import { nodeOfOwner, type OwnerId } from '../owner.js';
 import { lostOwners, type Rejoined } from '../quorum/rejoin.js';

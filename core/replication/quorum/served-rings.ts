@@ -1,6 +1,6 @@
 import { hasMostVotes } from '../../host/authority/fixed-majority.js';
 import { UNLISTED } from '../../host/authority/lease-times.js';
-import { mayBePair, type QuorumRules } from '../../host/durability.js';
+import { mayBePair, type QuorumRules } from '../../host/contract/durability.js';
 import type { Hello, ServedRing } from '../messages.proto.js';
 import { UNKNOWN_RING_SEQ } from './witnessed-ring.js';
 

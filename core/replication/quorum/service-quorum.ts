@@ -4,7 +4,7 @@ import type { Fencing } from '../../base/fencing.js';
 import { nodeList } from '../../base/node-list.js';
 import { authorityOf, type Authority } from '../../host/authority/authority.js';
 import { UNLISTED } from '../../host/authority/lease-times.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import { REPLICATION } from '../conditions.js';
 import type { History, ServedRing } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';

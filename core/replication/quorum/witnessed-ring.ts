@@ -1,5 +1,5 @@
 import { messageOf } from '../../base/errors.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import { ServedRing } from '../messages.proto.js';
 
 /** The number in a record that knows of no ring, but cannot rule one out. Totem's numbers are higher. */

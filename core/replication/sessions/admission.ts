@@ -1,6 +1,6 @@
 import { concat } from '../../base/bytes.js';
-import { FRAGMENT_BYTES, MAX_CHANGE_BYTES, SessionChange } from '../../protocol/sessions.js';
-import { ChangeBatch, type Call } from '../../protocol/sessions.proto.js';
+import { FRAGMENT_BYTES, MAX_CHANGE_BYTES, SessionChange } from '../../client/protocol/sessions.js';
+import { ChangeBatch, type Call } from '../../client/protocol/sessions.proto.js';
 import type { Replica } from '../durable/replica.js';
 import { NEAR_QUOTA_BYTES } from '../storage/disk-space.js';
 import { failureOf, unknownOperation, type ClientEnd } from './client-end.js';

@@ -1,8 +1,8 @@
 import { concat } from '../../base/bytes.js';
 import { oneStep, type Steps, type TurnQueue, type Turns } from '../../base/turns.js';
 import { MAX_INBOX_BYTES } from '../../host/turns/inbox.js';
-import { FRAGMENT_BYTES } from '../../protocol/sessions.js';
-import { CallBatch, type Call } from '../../protocol/sessions.proto.js';
+import { FRAGMENT_BYTES } from '../../client/protocol/sessions.js';
+import { CallBatch, type Call } from '../../client/protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
 import type { ClientEnd } from './client-end.js';
 import { CALL_BYTES, type ClientEnds } from './client-ends.js';

@@ -1,10 +1,10 @@
 import { NO_USER, allows, denial, operatorDenial, type Grant, type NameRight } from '../../base/grant.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
 import type { Logger } from '../../base/logger.js';
-import { describeClient, logAdministrative } from '../../host/request-rights.js';
-import { viewed } from '../../protocol/operations.js';
-import type { SessionOperation } from '../../protocol/sessions.js';
-import type { Call } from '../../protocol/sessions.proto.js';
+import { describeClient, logAdministrative } from '../../host/clients/request-rights.js';
+import { viewed } from '../../client/protocol/operations.js';
+import type { SessionOperation } from '../../client/protocol/sessions.js';
+import type { Call } from '../../client/protocol/sessions.proto.js';
 import { failureOf, type ClientEnd } from './client-end.js';
 import type { Result } from './messages.proto.js';
 

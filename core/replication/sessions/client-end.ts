@@ -2,9 +2,9 @@ import { concat } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { Steps } from '../../base/turns.js';
 import type { ReadRoom } from '../../host/causal/missing-entries.js';
-import type { Placement } from '../../host/client-transport.js';
-import type { Client } from '../../host/service-engine.js';
-import { EventWriter, type Codec, type Notice } from '../../protocol/operations.js';
+import type { Placement } from '../../host/contract/client-transport.js';
+import type { Client } from '../../host/contract/service-engine.js';
+import { EventWriter, type Codec, type Notice } from '../../client/protocol/operations.js';
 import {
   ClusterError,
   Events,
@@ -12,8 +12,14 @@ import {
   MAX_REQUEST_BYTES,
   Notices,
   OUTPUT_WINDOW_BYTES,
-} from '../../protocol/sessions.js';
-import { EntryKind, Output, type Call, type NodeState, type OutputEntry } from '../../protocol/sessions.proto.js';
+} from '../../client/protocol/sessions.js';
+import {
+  EntryKind,
+  Output,
+  type Call,
+  type NodeState,
+  type OutputEntry,
+} from '../../client/protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
 import type { ClientEnds } from './client-ends.js';
 import type { Result } from './messages.proto.js';

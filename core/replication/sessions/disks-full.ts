@@ -1,4 +1,4 @@
-import { ClusterError } from '../../protocol/cluster-error.js';
+import { ClusterError } from '../../client/protocol/cluster-error.js';
 
 export const DISKS_NEARLY_FULL = new ClusterError(
   'LIMIT_EXCEEDED',

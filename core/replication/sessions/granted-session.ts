@@ -1,6 +1,6 @@
 import { concat } from '../../base/bytes.js';
-import { MAX_CHANGE_BYTES, SessionChange, WINDOW_CALLS } from '../../protocol/sessions.js';
-import type { Call, ChangeBatch } from '../../protocol/sessions.proto.js';
+import { MAX_CHANGE_BYTES, SessionChange, WINDOW_CALLS } from '../../client/protocol/sessions.js';
+import type { Call, ChangeBatch } from '../../client/protocol/sessions.proto.js';
 import { accessDenied, type CallRights } from './call-rights.js';
 import { failureOf, unknownOperation, type ClientEnd } from './client-end.js';
 import type { Result } from './messages.proto.js';

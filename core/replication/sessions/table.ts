@@ -2,9 +2,15 @@ import { concat } from '../../base/bytes.js';
 import { invariant } from '../../base/invariant.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import { finishSteps, type Steps } from '../../base/turns.js';
-import type { Notice } from '../../protocol/operations.js';
-import { ClusterError, MAX_CHANGE_BYTES, Notices, SessionChange, WINDOW_CALLS } from '../../protocol/sessions.js';
-import type { AttachRequest, Call, ChangeBatch } from '../../protocol/sessions.proto.js';
+import type { Notice } from '../../client/protocol/operations.js';
+import {
+  ClusterError,
+  MAX_CHANGE_BYTES,
+  Notices,
+  SessionChange,
+  WINDOW_CALLS,
+} from '../../client/protocol/sessions.js';
+import type { AttachRequest, Call, ChangeBatch } from '../../client/protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
 import { encodeEach } from '../records.js';
 import { DONE, failureOf } from './client-end.js';

@@ -2,7 +2,7 @@ import { concat } from '../../base/bytes.js';
 import { messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import type { KeptState } from '../kept-state.js';
 import { StoredHeader, StoredMark } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';

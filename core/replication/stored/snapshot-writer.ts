@@ -1,6 +1,6 @@
 import type { Timer } from '../../base/clock.js';
 import type { Steps } from '../../base/turns.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import { copyOf, type KeptState } from '../kept-state.js';
 import type { StoredMark } from '../messages.proto.js';

@@ -1,5 +1,5 @@
 import type { RingId } from '../../base/ring.js';
-import type { PluginContext } from '../../host/plugin.js';
+import type { PluginContext } from '../../host/contract/plugin.js';
 import { Fn } from '../engine-wire.js';
 import type { Chunk } from '../messages.proto.js';
 import { encodeChunk, type ChunkContent } from '../snapshot-chunks.js';

@@ -1,8 +1,8 @@
 import type { LoggerOf, Severity } from '../../base/logger.js';
 import { subsystemKey } from '../../base/subsystems.js';
-import type { LoggingConfig } from '../../config/model.js';
-import { rankOf } from '../../log/line.js';
-import { effectiveRank } from '../../log/logging.js';
+import type { LoggingConfig } from '../../daemon/config/model.js';
+import { rankOf } from '../../base/log-line.js';
+import { effectiveRank } from '../../daemon/log/logging.js';
 
 /**
  * The loggers of a replayed node. They apply the recorded node's log file priority and debug settings, whether or not it had a log

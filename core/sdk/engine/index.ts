@@ -6,7 +6,7 @@
  */
 
 // Plugins
-export { SDK_VERSION, defineModule, definePlugin } from '../../host/plugin.js';
+export { SDK_VERSION, defineModule, definePlugin } from '../../host/contract/plugin.js';
 export { moduleFile } from '../../base/module-file.js';
 export type {
   CheckedPlugin,
@@ -15,9 +15,9 @@ export type {
   PluginManifest,
   PluginSettings,
   QuorumView,
-} from '../../host/plugin.js';
-export { capability, tokens } from '../../host/tokens.js';
-export { FIRST_OWN_SERVICE_ID, SERVICE_ID_LIMIT, ringExtension } from '../../host/service-engine.js';
+} from '../../host/contract/plugin.js';
+export { capability, tokens } from '../../host/contract/tokens.js';
+export { FIRST_OWN_SERVICE_ID, SERVICE_ID_LIMIT, ringExtension } from '../../host/contract/service-engine.js';
 export type {
   Client,
   RequestHandler,
@@ -25,15 +25,15 @@ export type {
   ServiceEngine,
   ServiceRing,
   ServiceRingExtensions,
-} from '../../host/service-engine.js';
+} from '../../host/contract/service-engine.js';
 export type { Synchronous } from '../../base/synchronous.js';
-export type { Departure, DepartureAnswer } from '../../host/departure.js';
-export type { Losses, NextSettings } from '../../host/losses.js';
-export type { NodeReference, NodeReferences } from '../../host/node-references.js';
-export { PluginError } from '../../host/errors.js';
-export type { PluginErrorCode } from '../../host/errors.js';
-export type { SyncParticipant } from '../../sync/participant.js';
-export type { PluginMachine } from '../../host/plugin-machine.js';
+export type { Departure, DepartureAnswer } from '../../host/contract/departure.js';
+export type { Losses, NextSettings } from '../../host/contract/losses.js';
+export type { NodeReference, NodeReferences } from '../../host/contract/node-references.js';
+export { PluginError } from '../../host/contract/errors.js';
+export type { PluginErrorCode } from '../../host/contract/errors.js';
+export type { SyncParticipant } from '../../host/sync/participant.js';
+export type { PluginMachine } from '../../host/contract/plugin-machine.js';
 export type {
   HttpOperation,
   ListCell,
@@ -44,11 +44,11 @@ export type {
   PluginMetric,
   PluginMonitoring,
   StatusSection,
-} from '../../host/plugin-monitoring.js';
+} from '../../host/contract/plugin-monitoring.js';
 export { defineConditions, withWarnings } from '../../base/conditions.js';
 export type { Condition, ConditionDefinition, ConditionSeverity, ConditionTable } from '../../base/conditions.js';
-export type { Workload, WorkloadOutage } from '../../host/workload.js';
-export type { ListedProcess } from '../../protocol/lists.js';
+export type { Workload, WorkloadOutage } from '../../host/contract/workload.js';
+export type { ListedProcess } from '../../client/protocol/lists.js';
 
 // Replicated state
 export { latestGeneration, rulesOf } from '../../replication/rules.js';
@@ -60,7 +60,7 @@ export type { Availability, UnavailableReason } from '../../replication/durable/
 export { authorityOf } from '../../host/authority/authority.js';
 export type { Authority, HolderLease } from '../../host/authority/authority.js';
 export { LeasedQuorum } from '../../replication/durable/leased-quorum.js';
-export type { ClusterView, DeviceVote, QuorumRules } from '../../host/durability.js';
+export type { ClusterView, DeviceVote, QuorumRules } from '../../host/contract/durability.js';
 export type { Branch, Participant } from '../../replication/state-transfer.js';
 export type { LazyRecord, SnapshotRecord } from '../../replication/snapshot-blocks.js';
 export { collectRecords } from '../../replication/records.js';
@@ -92,16 +92,23 @@ export type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../../base/
 export type { Store } from '../../base/store.js';
 
 // Supervision of programs
-export { ProgramSupervisor, processEndText } from '../../supervision/program-supervisor.js';
-export type { ActionDone, SupervisedProgram } from '../../supervision/program-supervisor.js';
-export { QuorumGate } from '../../supervision/quorum-gate.js';
-export type { QuorumGateOptions } from '../../supervision/quorum-gate.js';
+export { ProgramSupervisor, processEndText } from '../supervision/program-supervisor.js';
+export type { ActionDone, SupervisedProgram } from '../supervision/program-supervisor.js';
+export { QuorumGate } from '../supervision/quorum-gate.js';
+export type { QuorumGateOptions } from '../supervision/quorum-gate.js';
 
 // corosync.conf
-export { directiveWord, itemsBelow, parseConfig, sectionsAt, valueIn, wordIn } from '../../config/syntax/tree.js';
-export type { ParsedConfig } from '../../config/syntax/tree.js';
+export {
+  directiveWord,
+  itemsBelow,
+  parseConfig,
+  sectionsAt,
+  valueIn,
+  wordIn,
+} from '../../daemon/config/syntax/tree.js';
+export type { ParsedConfig } from '../../daemon/config/syntax/tree.js';
 export type { ConfigLine, ConfigSection, ParsedLine, ParsedSection } from '../../base/config-tree.js';
-export type { DirectivePath } from '../../config/directives/index.js';
+export type { DirectivePath } from '../../daemon/config/directives/index.js';
 
 // cluster.conf
 export { isSecretParameter, maskedValue, secretsIn, withoutSecrets } from '../../base/passwords.js';
@@ -136,6 +143,6 @@ export type { ListenOptions, ListeningSocket, SocketEvent, Sockets } from '../..
 export type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
 export type { NextConfiguration, NodeControl, ReloadOrder } from '../../services/cfg/control.js';
 export type { QuorumReport, QuorumSeat } from '../../services/quorum/engine.js';
-export type { Capabilities, CapabilityUser } from '../../host/capabilities.js';
+export type { Capabilities, CapabilityUser } from '../../host/contract/capabilities.js';
 export { allows } from '../../base/grant.js';
 export type { AccessRule, Grant, NameRight } from '../../base/grant.js';

@@ -1,6 +1,6 @@
-import type { Plugin } from '../../host/plugin.js';
-import type { PluginMonitoring } from '../../host/plugin-monitoring.js';
-import { MEMBERSHIP } from '../../protocol/node-conditions.js';
+import type { Plugin } from '../../host/contract/plugin.js';
+import type { PluginMonitoring } from '../../host/contract/plugin-monitoring.js';
+import { MEMBERSHIP } from '../../client/protocol/node-conditions.js';
 import type { CmapEngine } from '../cmap/engine.js';
 import { corePlugin } from '../core-plugin.js';
 import type { CfgActions, CfgNetwork } from './actions.js';

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
-import { KeyPhase, type KeyReport } from '../../protocol/cfg.js';
+import { KeyPhase, type KeyReport } from './protocol.js';
 import type { KeyId, KeyStore } from './key-store.js';
 
 const TICK_MS = 250;

@@ -1,11 +1,11 @@
 import { CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { Client, RequestHandler } from '../../host/service-engine.js';
+import type { Client, RequestHandler } from '../../host/contract/service-engine.js';
 import { requestHandlers, type Refusals } from '../handlers.js';
-import type { Outbox } from '../../host/outbox.js';
-import { response, textAt } from '../../protocol/packet.js';
+import type { Outbox } from '../../host/contract/outbox.js';
+import { response, textAt } from '../../client/protocol/packet.js';
 import type { CfgDependencies } from './engine.js';
-import { killNodeBody, REASON_BYTES, reloadBody, RingFn } from '../../protocol/cfg.js';
+import { killNodeBody, REASON_BYTES, reloadBody, RingFn } from './protocol.js';
 import type { ShutdownVote } from './shutdown-vote.js';
 
 const { OK, ERR_ACCESS, ERR_NOT_EXIST, ERR_NOT_SUPPORTED } = CsErrorCode;

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
-import type { Client } from '../../host/service-engine.js';
-import { event, response } from '../../protocol/packet.js';
+import type { Client } from '../../host/contract/service-engine.js';
+import { event, response } from '../../client/protocol/packet.js';
 import { ResponseId } from './requests.js';
 
 const { OK, ERR_TIMEOUT, ERR_ACCESS, ERR_BUSY, ERR_EXIST } = CsErrorCode;

@@ -1,6 +1,6 @@
 import { CLUSTER_LINES_KEY, FENCING_DOCUMENT_KEY } from '../../base/cluster-document.js';
 import type { Icmap } from './icmap.js';
-import { readNumber, stringValue, textOf, ValueType } from '../../protocol/cmap.js';
+import { readNumber, stringValue, textOf, ValueType } from './protocol.js';
 
 /** A typed configuration key, as the configuration model lists it. `isBytes`: the line was not UTF-8, and was decoded as Latin-1. */
 export type ConfigurationEntry =

@@ -1,13 +1,13 @@
 import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
-import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
-import type { SyncParticipant } from '../../sync/participant.js';
+import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/contract/service-engine.js';
+import type { SyncParticipant } from '../../host/sync/participant.js';
 import type { Configuration, MessageReceiver } from '../../base/ring.js';
 import { Refusals, ringHandlers } from '../handlers.js';
-import { Outbox } from '../../host/outbox.js';
-import { ringMessage, textAt } from '../../protocol/packet.js';
-import { RequestId, TrackEvent, ValueType } from '../../protocol/cmap.js';
+import { Outbox } from '../../host/contract/outbox.js';
+import { ringMessage, textAt } from '../../client/protocol/packet.js';
+import { RequestId, TrackEvent, ValueType } from './protocol.js';
 import { ClientWrites } from './client-writes.js';
 import type { Icmap, KeyMap } from './icmap.js';
 import { CmapRequests } from './requests.js';

@@ -17,7 +17,7 @@ import {
   ValueType,
   type CmapValue,
   type NumericType,
-} from '../../protocol/cmap.js';
+} from './protocol.js';
 import { keyAfter } from './sorted-keys.js';
 
 const { OK, ERR_NOT_EXIST, ERR_INVALID_PARAM, ERR_NAME_TOO_LONG } = CsErrorCode;

@@ -1,4 +1,4 @@
-import type { Plugin, PluginContext } from '../../host/plugin.js';
+import type { Plugin, PluginContext } from '../../host/contract/plugin.js';
 import { corePlugin } from '../core-plugin.js';
 import { markReadOnlyKeys, setEntries, type ConfigurationEntry } from './configuration.js';
 import { CmapEngine, type CmapDependencies } from './engine.js';
@@ -7,10 +7,10 @@ export { CmapEngine } from './engine.js';
 export { SATELLITE_PREFIXES, entryOf, replaceEntries, requireTypes, setEntries } from './configuration.js';
 export type { ConfigurationEntry } from './configuration.js';
 export { Icmap } from './icmap.js';
-export { TrackEvent } from '../../protocol/cmap.js';
+export { TrackEvent } from './protocol.js';
 export { StatisticsMap } from './statistics.js';
 export type { ClearableKind } from './statistics.js';
-export { ValueType } from '../../protocol/cmap.js';
+export { ValueType } from './protocol.js';
 
 export interface CmapOptions extends Omit<CmapDependencies, 'ring' | 'logger'> {
   readonly entries: Iterable<ConfigurationEntry>;

@@ -1,4 +1,4 @@
-import { TrackEvent, type CmapValue } from '../../protocol/cmap.js';
+import { TrackEvent, type CmapValue } from './protocol.js';
 
 /** A value that does not exist is undefined. */
 export interface KeyChange {

@@ -1,10 +1,10 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import { isMaskedKey } from '../../base/passwords.js';
-import type { Client, RequestHandler } from '../../host/service-engine.js';
+import type { Client, RequestHandler } from '../../host/contract/service-engine.js';
 import { requestHandlers, type Refusals } from '../handlers.js';
-import { event, response, RESPONSE_HEADER, textAt } from '../../protocol/packet.js';
-import { ADJUST_AND_GET_BYTES, ResponseId, VALUE_LIMIT, ValueType, textOf } from '../../protocol/cmap.js';
+import { event, response, RESPONSE_HEADER, textAt } from '../../client/protocol/packet.js';
+import { ADJUST_AND_GET_BYTES, ResponseId, VALUE_LIMIT, ValueType, textOf } from './protocol.js';
 import type { ClientWrites } from './client-writes.js';
 import type { Icmap, KeyMap } from './icmap.js';
 import type { KeyChange, Tracker } from './key-trackers.js';

@@ -1,8 +1,8 @@
 import { CLUSTER_LINES_KEY } from '../../base/cluster-document.js';
 import { allows } from '../../base/grant.js';
 import { isDocumentKey, isMaskedKey, shownText } from '../../base/passwords.js';
-import type { Client } from '../../host/service-engine.js';
-import { ValueType, stringValue, textOf, type CmapValue } from '../../protocol/cmap.js';
+import type { Client } from '../../host/contract/service-engine.js';
+import { ValueType, stringValue, textOf, type CmapValue } from './protocol.js';
 
 /**
  * The keys that name a program that root runs, or a file that root writes: the heuristics of corosync-qdevice, the watchdog device

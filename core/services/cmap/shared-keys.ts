@@ -1,6 +1,6 @@
 import type { CsErrorNumber } from '../../base/errors.js';
 import type { ReadRoom } from '../../host/causal/missing-entries.js';
-import type { CmapValue, ValueType } from '../../protocol/cmap.js';
+import type { CmapValue, ValueType } from './protocol.js';
 
 export type KeyUpdate =
   | { readonly kind: 'set'; readonly key: string; readonly type: ValueType; readonly bytes: Uint8Array }

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../base/clock.js';
 import { CsError, CsErrorCode, type CsErrorNumber } from '../../base/errors.js';
 import type { KeyMap } from './icmap.js';
 import { KeyTrackers, type KeyListener, type Tracker } from './key-trackers.js';
-import { numberValue, sameValue, TrackEvent, type CmapValue, type NumericType } from '../../protocol/cmap.js';
+import { numberValue, sameValue, TrackEvent, type CmapValue, type NumericType } from './protocol.js';
 import { keyAfter } from './sorted-keys.js';
 
 const CLEAR = 'stats.clear.';

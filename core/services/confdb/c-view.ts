@@ -9,8 +9,8 @@ import {
   stringValue,
   type CmapValue,
   type NumericType,
-} from '../../protocol/cmap.js';
-import { nameOf } from '../../protocol/confdb.js';
+} from '../cmap/protocol.js';
+import { nameOf } from './protocol.js';
 import type { Tree, TreeObject } from './tree.js';
 
 /* The tree in the form that programs of Corosync 1 expect. */

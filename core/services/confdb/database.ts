@@ -1,9 +1,9 @@
 import { isCmapKey } from '../../base/cmap-key.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { Turns } from '../../base/turns.js';
-import type { Client } from '../../host/service-engine.js';
-import { ValueType, adjustedValue, checkValue, sameValue, type CmapValue } from '../../protocol/cmap.js';
-import { MAX_PATH_LENGTH } from '../../protocol/confdb.js';
+import type { Client } from '../../host/contract/service-engine.js';
+import { ValueType, adjustedValue, checkValue, sameValue, type CmapValue } from '../cmap/protocol.js';
+import { MAX_PATH_LENGTH } from './protocol.js';
 import type { ClientWrites } from '../cmap/client-writes.js';
 import type { Icmap } from '../cmap/icmap.js';
 import { mayRead, shownValue } from '../cmap/rights.js';

@@ -1,8 +1,8 @@
 import { parseClusterDocument, type ClusterElement } from '../../base/cluster-document.js';
 import { CsError, CsErrorCode, attempt } from '../../base/errors.js';
 import { MASK, isDocumentKey, maskedAttribute } from '../../base/passwords.js';
-import { sameValue, stringValue, textOf, type CmapValue } from '../../protocol/cmap.js';
-import { decodedName, encodedName, numbered, segmentOf } from '../../protocol/confdb.js';
+import { sameValue, stringValue, textOf, type CmapValue } from '../cmap/protocol.js';
+import { decodedName, encodedName, numbered, segmentOf } from './protocol.js';
 import { CONFIGURED_VALUE_LIMIT } from '../cmap/configuration.js';
 import type { Icmap } from '../cmap/icmap.js';
 import type { Tree, TreeObject } from './tree.js';

@@ -3,8 +3,8 @@ import type { Logger } from '../../base/logger.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Steps, Turns } from '../../base/turns.js';
-import type { Client, RequestHandler, ServiceEngine } from '../../host/service-engine.js';
-import { ValueType } from '../../protocol/cmap.js';
+import type { Client, RequestHandler, ServiceEngine } from '../../host/contract/service-engine.js';
+import { ValueType } from '../cmap/protocol.js';
 import {
   EVENT_KINDS,
   FIXED_BYTES,
@@ -15,7 +15,7 @@ import {
   writeFields,
   type EventKind,
   type Fields,
-} from '../../protocol/confdb.js';
+} from './protocol.js';
 import type { ClientWrites } from '../cmap/client-writes.js';
 import type { Icmap, KeyMap } from '../cmap/icmap.js';
 import { Refusals, requestHandlers } from '../handlers.js';

@@ -1,7 +1,7 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
-import type { Client } from '../../host/service-engine.js';
-import { ValueType, readNumber, stringValue, type CmapValue } from '../../protocol/cmap.js';
-import { Cursor, nameOf, segmentOf, type EventKind, type Fields, type HandleRequest } from '../../protocol/confdb.js';
+import type { Client } from '../../host/contract/service-engine.js';
+import { ValueType, readNumber, stringValue, type CmapValue } from '../cmap/protocol.js';
+import { Cursor, nameOf, segmentOf, type EventKind, type Fields, type HandleRequest } from './protocol.js';
 import { CONFIGURED_VALUE_LIMIT } from '../cmap/configuration.js';
 import { mayRead } from '../cmap/rights.js';
 import {

@@ -1,8 +1,8 @@
 import { CsErrorCode } from '../../base/errors.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
-import type { Plugin } from '../../host/plugin.js';
+import type { Plugin } from '../../host/contract/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
-import { textOf } from '../../protocol/cmap.js';
+import { textOf } from '../cmap/protocol.js';
 import { RELOAD_ERROR, type CfgEngine } from '../cfg/engine.js';
 import type { CmapEngine } from '../cmap/engine.js';
 import { corePlugin } from '../core-plugin.js';

@@ -1,8 +1,8 @@
 import { isCmapKey } from '../../base/cmap-key.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
-import type { Client } from '../../host/service-engine.js';
-import { VALUE_LIMIT, type CmapValue, type ValueType } from '../../protocol/cmap.js';
-import { ListPart, PAGE_NAMES, type EventKind, type Fields, type PathRequest } from '../../protocol/confdb.js';
+import type { Client } from '../../host/contract/service-engine.js';
+import { VALUE_LIMIT, type CmapValue, type ValueType } from '../cmap/protocol.js';
+import { ListPart, PAGE_NAMES, type EventKind, type Fields, type PathRequest } from './protocol.js';
 import { mayRead } from '../cmap/rights.js';
 import type { ChangeDone } from '../cmap/shared-keys.js';
 import type { Database } from './database.js';

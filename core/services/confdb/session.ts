@@ -1,4 +1,4 @@
-import type { EventKind, Fields } from '../../protocol/confdb.js';
+import type { EventKind, Fields } from './protocol.js';
 import type { TreeObject } from './tree.js';
 
 /** Responds to a request, at once or later. */

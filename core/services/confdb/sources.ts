@@ -1,7 +1,7 @@
 import type { ClusterElement } from '../../base/cluster-document.js';
 import { isDocumentKey } from '../../base/passwords.js';
 import type { Steps } from '../../base/turns.js';
-import { ValueType, numberValue, sameValue, stringValue, type CmapValue } from '../../protocol/cmap.js';
+import { ValueType, numberValue, sameValue, stringValue, type CmapValue } from '../cmap/protocol.js';
 import type { Icmap, KeyMap } from '../cmap/icmap.js';
 import type { Documents, LocalAttributes } from './documents.js';
 import { splitPath, type ReadValue, type Tree } from './tree.js';

@@ -1,5 +1,5 @@
-import type { CmapValue } from '../../protocol/cmap.js';
-import { ROOT_HANDLE, numbered, type EventKind } from '../../protocol/confdb.js';
+import type { CmapValue } from '../cmap/protocol.js';
+import { ROOT_HANDLE, numbered, type EventKind } from './protocol.js';
 
 /** Reads a key's current value. Most values stay in cmap, so that the two cannot disagree. */
 export type ReadValue = () => CmapValue | undefined;

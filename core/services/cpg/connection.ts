@@ -1,7 +1,7 @@
-import { RequestPostponed, type Client } from '../../host/service-engine.js';
+import { RequestPostponed, type Client } from '../../host/contract/service-engine.js';
 import type { Iteration } from './iteration.js';
-import { multicastHead } from '../../protocol/cpg.js';
-import { REQUEST_HEADER } from '../../protocol/packet.js';
+import { multicastHead } from './protocol.js';
+import { REQUEST_HEADER } from '../../client/protocol/packet.js';
 import type { Group } from './processes.js';
 import type { SendQuota } from './send-quota.js';
 

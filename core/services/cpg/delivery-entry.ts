@@ -1,5 +1,5 @@
-import { event } from '../../protocol/packet.js';
-import { ResponseId, Size } from '../../protocol/cpg.js';
+import { event } from '../../client/protocol/packet.js';
+import { ResponseId, Size } from './protocol.js';
 
 /** Builds delivery events for clients that read lists: list header, sender, entries. The arrays are reused. */
 export class DeliveryEntry {

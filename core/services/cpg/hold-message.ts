@@ -1,7 +1,7 @@
 import { sameBytes } from '../../base/bytes.js';
 import type { MessageView } from '../../base/message-view.js';
-import { EVS_GROUP, NAME_BYTES, Size, nameAt, nameField } from '../../protocol/cpg.js';
-import { ringMessage } from '../../protocol/packet.js';
+import { EVS_GROUP, NAME_BYTES, Size, nameAt, nameField } from './protocol.js';
+import { ringMessage } from '../../client/protocol/packet.js';
 
 /*
  * On the ring a hold is an MCAST from a reserved pid to a group that has no members. Corosync drops that without

@@ -1,5 +1,5 @@
-import type { Plugin } from '../../host/plugin.js';
-import type { PluginMonitoring } from '../../host/plugin-monitoring.js';
+import type { Plugin } from '../../host/contract/plugin.js';
+import type { PluginMonitoring } from '../../host/contract/plugin-monitoring.js';
 import { corePlugin } from '../core-plugin.js';
 import { CpgEngine } from './engine.js';
 import type { ZeroCopyMemory } from './zero-copy.js';

@@ -1,4 +1,4 @@
-import { IterationType } from '../../protocol/cpg.js';
+import { IterationType } from './protocol.js';
 import type { Group, Process } from './processes.js';
 
 /** Gives the next entry, or undefined at the end; then the first again, as in Corosync. With names only, node id and pid are 0. */

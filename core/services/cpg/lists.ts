@@ -1,10 +1,10 @@
 import { concat } from '../../base/bytes.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import type { Guarantee } from '../../base/ring.js';
-import type { ServiceRing } from '../../host/service-engine.js';
-import { RingFn, Size } from '../../protocol/cpg.js';
-import { aligned, entryData, nextEntry } from '../../protocol/list.js';
-import type { Outbox } from '../../host/outbox.js';
+import type { ServiceRing } from '../../host/contract/service-engine.js';
+import { RingFn, Size } from './protocol.js';
+import { aligned, entryData, nextEntry } from '../../client/protocol/list.js';
+import type { Outbox } from '../../host/contract/outbox.js';
 import type { CpgConnection } from './connection.js';
 
 const nothing = new Uint8Array(0);

@@ -1,4 +1,4 @@
-import type { Client } from '../../host/service-engine.js';
+import type { Client } from '../../host/contract/service-engine.js';
 import type { RingId } from '../../base/ring.js';
 import {
   confchgEvents,
@@ -6,7 +6,7 @@ import {
   Reason,
   totemConfchgEvent,
   type Address,
-} from '../../protocol/cpg.js';
+} from './protocol.js';
 import type { OutsideNodes } from './outside.js';
 import { ProcessTable, type Group, type Process } from './processes.js';
 import type { WideGroups } from './wide.js';

@@ -1,5 +1,5 @@
 import { nodeList } from '../../base/node-list.js';
-import { stays, type Departure, type DepartureAnswer } from '../../host/departure.js';
+import { stays, type Departure, type DepartureAnswer } from '../../host/contract/departure.js';
 
 /** A rebooted node is a member before its Pacemaker has started, and can take no resources until then. */
 export function checkPacemaker(controllers: readonly number[], departure: Departure): DepartureAnswer {

@@ -1,9 +1,9 @@
 import { sameBytes } from '../../base/bytes.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import { printableName } from '../../base/printable.js';
-import { event } from '../../protocol/packet.js';
-import { NAME_BYTES, NAME_LIMIT, nameField, ResponseId, Size } from '../../protocol/cpg.js';
-import type { SharedEvent } from '../../protocol/list.js';
+import { event } from '../../client/protocol/packet.js';
+import { NAME_BYTES, NAME_LIMIT, nameField, ResponseId, Size } from './protocol.js';
+import type { SharedEvent } from '../../client/protocol/list.js';
 import type { CpgConnection } from './connection.js';
 
 /** A name's bytes as characters 0 to 255. */

@@ -1,12 +1,17 @@
 import { CsErrorCode } from '../../base/errors.js';
 import { allows, denial, type NameRight } from '../../base/grant.js';
 import type { MessageView } from '../../base/message-view.js';
-import { describeClient } from '../../host/request-rights.js';
-import { RequestPostponed, type Client, type RequestHandler, type ServiceRing } from '../../host/service-engine.js';
+import { describeClient } from '../../host/clients/request-rights.js';
+import {
+  RequestPostponed,
+  type Client,
+  type RequestHandler,
+  type ServiceRing,
+} from '../../host/contract/service-engine.js';
 import { Guarantee } from '../../base/ring.js';
 import { requestHandlers, type Refusals } from '../handlers.js';
-import type { Outbox } from '../../host/outbox.js';
-import { response, RESPONSE_HEADER } from '../../protocol/packet.js';
+import type { Outbox } from '../../host/contract/outbox.js';
+import { response, RESPONSE_HEADER } from '../../client/protocol/packet.js';
 import { isCarrierGroup } from './hold-message.js';
 import type { Holds } from './holds.js';
 import { iterationOver } from './iteration.js';
@@ -28,8 +33,8 @@ import {
   ResponseId,
   RingFn,
   Size,
-} from '../../protocol/cpg.js';
-import { MERGED_AT, entryData, nextEntry } from '../../protocol/list.js';
+} from './protocol.js';
+import { MERGED_AT, entryData, nextEntry } from '../../client/protocol/list.js';
 import type { Membership } from './membership.js';
 import type { DeliveredMessage } from './outside.js';
 import { keyOf, type Group, type ProcessTable } from './processes.js';

@@ -1,9 +1,9 @@
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
-import { ringExtension, type ServiceRing } from '../../host/service-engine.js';
-import type { SyncParticipant } from '../../sync/participant.js';
+import { ringExtension, type ServiceRing } from '../../host/contract/service-engine.js';
+import type { SyncParticipant } from '../../host/sync/participant.js';
 import type { RingId } from '../../base/ring.js';
-import { downlistBody, joinlistBody, LISTS, nameAt, Reason, RingFn, Size } from '../../protocol/cpg.js';
+import { downlistBody, joinlistBody, LISTS, nameAt, Reason, RingFn, Size } from './protocol.js';
 import { keyOf, type Group, type Process } from './processes.js';
 import type { Membership } from './membership.js';
 import type { OutsideNodes } from './outside.js';

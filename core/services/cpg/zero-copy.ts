@@ -1,9 +1,9 @@
 import { viewOf } from '../../base/bytes.js';
 import { CsErrorCode, messageOf } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { Client } from '../../host/service-engine.js';
-import { textAt } from '../../protocol/packet.js';
-import { FRAGMENT_LIMIT } from '../../protocol/cpg.js';
+import type { Client } from '../../host/contract/service-engine.js';
+import { textAt } from '../../client/protocol/packet.js';
+import { FRAGMENT_LIMIT } from './protocol.js';
 
 /** Memory shared with a client, which may change it at any time. */
 export interface ZeroCopyMapping {

@@ -3,11 +3,11 @@ import { CsErrorCode } from '../../base/errors.js';
 import { printableName } from '../../base/printable.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
+import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/contract/service-engine.js';
 import type { Configuration, MessageReceiver, RingId } from '../../base/ring.js';
 import type { Steps, Turns } from '../../base/turns.js';
 import { Refusals, requestHandlers, ringHandlers } from '../handlers.js';
-import { event, response } from '../../protocol/packet.js';
+import { event, response } from '../../client/protocol/packet.js';
 import {
   checkRoom,
   CONFIGURATION_LIST_AT,
@@ -22,7 +22,7 @@ import {
   RequestId,
   ResponseId,
   RingFn,
-} from '../../protocol/evs.js';
+} from './protocol.js';
 
 export interface EvsDependencies {
   readonly ring: ServiceRing;

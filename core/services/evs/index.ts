@@ -1,7 +1,7 @@
-import type { Plugin } from '../../host/plugin.js';
+import type { Plugin } from '../../host/contract/plugin.js';
 import { corePlugin } from '../core-plugin.js';
 import { EvsEngine } from './engine.js';
-import { EVS_SERVICE_ID } from '../../protocol/evs.js';
+import { EVS_SERVICE_ID } from './protocol.js';
 
 export function evsPlugin(): Plugin {
   return corePlugin(EVS_SERVICE_ID, 'evs', {

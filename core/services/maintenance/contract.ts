@@ -1,6 +1,6 @@
 import { SERVICE_IDS } from '../../base/service-table.js';
-import type { Departure, ServiceAnswer } from '../../host/departure.js';
-import type { PluginHost } from '../../host/plugin-host.js';
+import type { Departure, ServiceAnswer } from '../../host/contract/departure.js';
+import type { PluginHost } from '../../host/loading/plugin-host.js';
 
 export const MAINTENANCE = 'maintenance';
 

@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import { nodeList } from '../../base/node-list.js';
-import { CatchUpWatch } from '../../host/catch-up-watch.js';
-import { describeObstacles, type ServiceAnswer } from '../../host/departure.js';
+import { CatchUpWatch } from '../../host/stopping/catch-up-watch.js';
+import { describeObstacles, type ServiceAnswer } from '../../host/contract/departure.js';
 import type { StartCheck } from './contract.js';
 import type { Members } from './members.js';
 import { DrainPhase, type DrainState } from './messages.proto.js';

@@ -1,6 +1,6 @@
 import { SERVICE_IDS } from '../../base/service-table.js';
-import type { Plugin } from '../../host/plugin.js';
-import type { PluginHost } from '../../host/plugin-host.js';
+import type { Plugin } from '../../host/contract/plugin.js';
+import type { PluginHost } from '../../host/loading/plugin-host.js';
 import { corePlugin } from '../core-plugin.js';
 import { MAINTENANCE, START_CHECK } from './contract.js';
 import { MaintenanceEngine } from './engine.js';

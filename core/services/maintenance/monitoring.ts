@@ -1,6 +1,6 @@
 import { withWarnings } from '../../base/conditions.js';
-import { answersOf } from '../../host/departure-check.js';
-import type { PluginMonitoring } from '../../host/plugin-monitoring.js';
+import { answersOf } from '../../host/stopping/departure-check.js';
+import type { PluginMonitoring } from '../../host/contract/plugin-monitoring.js';
 import type { MaintenanceEngine } from './engine.js';
 import { DrainPhase } from './messages.proto.js';
 import { toleratedFailures } from './tolerance.js';

@@ -1,7 +1,7 @@
 import { BELOW_WRAP, nextNumber } from '../../base/counters.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { nodeList } from '../../base/node-list.js';
-import type { Departure, ServiceAnswer } from '../../host/departure.js';
+import type { Departure, ServiceAnswer } from '../../host/contract/departure.js';
 import { MAINTENANCE } from './contract.js';
 import type { Members } from './members.js';
 import type { Query, Reply } from './messages.proto.js';

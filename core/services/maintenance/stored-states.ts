@@ -1,7 +1,7 @@
-import { stays, type Departure, type ServiceAnswer } from '../../host/departure.js';
+import { stays, type Departure, type ServiceAnswer } from '../../host/contract/departure.js';
 import type { HostedService } from '../../host/hosted-service.js';
-import { inMemoryReplicaOf } from '../../host/in-memory-replica.js';
-import type { PluginHost } from '../../host/plugin-host.js';
+import { inMemoryReplicaOf } from '../../host/contract/in-memory-replica.js';
+import type { PluginHost } from '../../host/loading/plugin-host.js';
 import { MAINTENANCE } from './contract.js';
 import type { Answer, Reply } from './messages.proto.js';
 

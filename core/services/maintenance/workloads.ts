@@ -1,5 +1,5 @@
 import type { HostedService } from '../../host/hosted-service.js';
-import { describeHandovers } from '../../host/planned-stop.js';
+import { describeHandovers } from '../../host/stopping/planned-stop.js';
 
 interface Move {
   isDone: boolean;

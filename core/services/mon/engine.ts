@@ -1,9 +1,9 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { Machine } from '../../base/machine.js';
-import type { ServiceEngine } from '../../host/service-engine.js';
+import type { ServiceEngine } from '../../host/contract/service-engine.js';
 import type { Icmap } from '../cmap/icmap.js';
-import { ValueType } from '../../protocol/cmap.js';
+import { ValueType } from '../cmap/protocol.js';
 import { MonitoredResource } from './resource.js';
 
 export interface MonDependencies {

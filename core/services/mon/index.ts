@@ -1,4 +1,4 @@
-import type { Plugin } from '../../host/plugin.js';
+import type { Plugin } from '../../host/contract/plugin.js';
 import type { CmapEngine } from '../cmap/index.js';
 import { corePlugin } from '../core-plugin.js';
 import { MonEngine } from './engine.js';

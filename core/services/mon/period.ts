@@ -1,6 +1,6 @@
 import type { Logger } from '../../base/logger.js';
 import type { Icmap } from '../cmap/icmap.js';
-import { isNumeric, readNumber, textOf, ValueType } from '../../protocol/cmap.js';
+import { isNumeric, readNumber, textOf, ValueType } from '../cmap/protocol.js';
 
 const MIN_PERIOD_MS = 500;
 const MAX_PERIOD_MS = 120_000;

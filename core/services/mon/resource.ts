@@ -1,5 +1,5 @@
 import type { Timer } from '../../base/clock.js';
-import { ValueType, type NumericType } from '../../protocol/cmap.js';
+import { ValueType, type NumericType } from '../cmap/protocol.js';
 import type { MonDependencies } from './engine.js';
 import { periodIn } from './period.js';
 

@@ -1,11 +1,11 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageReceiver } from '../../base/ring.js';
-import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
-import { Outbox } from '../../host/outbox.js';
+import type { ServiceEngine, ServiceRing } from '../../host/contract/service-engine.js';
+import { Outbox } from '../../host/contract/outbox.js';
 import type { Icmap } from '../cmap/icmap.js';
 import { Refusals, ringHandlers } from '../handlers.js';
-import { REQUEST_HEADER, ringMessage } from '../../protocol/packet.js';
+import { REQUEST_HEADER, ringMessage } from '../../client/protocol/packet.js';
 
 export interface PloadDependencies {
   readonly ring: ServiceRing;

@@ -2,11 +2,11 @@ import { CsErrorCode } from '../../base/errors.js';
 import type { Ballot } from '../../base/leases.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { Client, RequestHandler, ServiceEngine } from '../../host/service-engine.js';
-import type { SyncParticipant } from '../../sync/participant.js';
+import type { Client, RequestHandler, ServiceEngine } from '../../host/contract/service-engine.js';
+import type { SyncParticipant } from '../../host/sync/participant.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { Refusals, requestHandlers } from '../handlers.js';
-import { event, response, Track } from '../../protocol/packet.js';
+import { event, response, Track } from '../../client/protocol/packet.js';
 
 export interface QuorumDependencies {
   readonly logger: Logger;

@@ -1,6 +1,6 @@
 import type { MessageView } from '../../base/message-view.js';
 import type { RingId, RingTuning } from '../../base/ring.js';
-import { REQUEST_HEADER } from '../../protocol/packet.js';
+import { REQUEST_HEADER } from '../../client/protocol/packet.js';
 
 /** The version of the layout below. A new layout needs a new message, because a node that cannot read it prevents any agreement. */
 const VERSION = 1;

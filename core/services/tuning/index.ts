@@ -1,5 +1,5 @@
-import type { Plugin } from '../../host/plugin.js';
-import type { PluginHost } from '../../host/plugin-host.js';
+import type { Plugin } from '../../host/contract/plugin.js';
+import type { PluginHost } from '../../host/loading/plugin-host.js';
 import type { RingId, RingTuning } from '../../base/ring.js';
 import { corePlugin } from '../core-plugin.js';
 import { TUNING_SERVICE_ID, TuningEngine, type TunedNode } from './engine.js';

@@ -1,10 +1,10 @@
 import type { Logger } from '../../base/logger.js';
 import type { Store } from '../../base/store.js';
 import type { Icmap } from '../cmap/icmap.js';
-import { ValueType } from '../../protocol/cmap.js';
+import { ValueType } from '../cmap/protocol.js';
 import type { Electorate } from './electorate.js';
 import { ExpectedVotesBarrier } from './expected-votes-barrier.js';
-import { NodeFlag } from '../../protocol/votequorum.js';
+import { NodeFlag } from './protocol.js';
 import type { VotequorumOptions } from './options.js';
 
 const TIE_BREAKER_NUMBER = { none: 0, lowest: 1, highest: 2, list: 3 } as const;

@@ -1,7 +1,7 @@
 import { nodeList } from '../../base/node-list.js';
 import { sum } from '../../base/sum.js';
-import { stays, type Departure, type DepartureAnswer } from '../../host/departure.js';
-import { NodeFlag } from '../../protocol/votequorum.js';
+import { stays, type Departure, type DepartureAnswer } from '../../host/contract/departure.js';
+import { NodeFlag } from './protocol.js';
 import type { Electorate } from './electorate.js';
 import type { VotequorumOptions } from './options.js';
 

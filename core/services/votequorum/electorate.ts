@@ -1,5 +1,5 @@
 import type { Ballot } from '../../base/leases.js';
-import { NodeFlag, NodeState, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
+import { NodeFlag, NodeState, QDEVICE_NODE_ID } from './protocol.js';
 import type { TieBreaker } from './options.js';
 
 export interface NodeRecord {

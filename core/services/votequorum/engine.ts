@@ -5,17 +5,17 @@ import type { Logger } from '../../base/logger.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import type { Store } from '../../base/store.js';
 import type { LiveVoting } from '../../base/voting.js';
-import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
-import type { SyncParticipant } from '../../sync/participant.js';
+import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/contract/service-engine.js';
+import type { SyncParticipant } from '../../host/sync/participant.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import type { Icmap } from '../cmap/icmap.js';
-import { TrackEvent, ValueType } from '../../protocol/cmap.js';
+import { TrackEvent, ValueType } from '../cmap/protocol.js';
 import type { KeyListener } from '../cmap/key-trackers.js';
 import { Refusals, ringHandlers } from '../handlers.js';
-import type { Departure, DepartureAnswer } from '../../host/departure.js';
-import type { QuorumRules } from '../../host/durability.js';
-import { Outbox } from '../../host/outbox.js';
-import { response, textAt } from '../../protocol/packet.js';
+import type { Departure, DepartureAnswer } from '../../host/contract/departure.js';
+import type { QuorumRules } from '../../host/contract/durability.js';
+import { Outbox } from '../../host/contract/outbox.js';
+import { response, textAt } from '../../client/protocol/packet.js';
 import type { QuorumReport } from '../quorum/engine.js';
 import { Counting } from './counting.js';
 import { checkVotes } from './departure.js';
@@ -32,7 +32,7 @@ import {
   reconfigureBody,
   RingFn,
   Size,
-} from '../../protocol/votequorum.js';
+} from './protocol.js';
 import type { RemoteCount } from './observer.js';
 import {
   READ_ONLY_KEYS,

@@ -3,7 +3,7 @@ import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { Store } from '../../base/store.js';
 import type { Icmap } from '../cmap/icmap.js';
-import { ValueType } from '../../protocol/cmap.js';
+import { ValueType } from '../cmap/protocol.js';
 
 /** Corosync's file: one u32 in the byte order of the host. */
 const FILE = 'ev_tracking';

@@ -1,4 +1,4 @@
-import type { Plugin } from '../../host/plugin.js';
+import type { Plugin } from '../../host/contract/plugin.js';
 import type { CmapEngine } from '../cmap/engine.js';
 import { corePlugin } from '../core-plugin.js';
 import type { QuorumEngine } from '../quorum/engine.js';

@@ -1,9 +1,9 @@
 import { CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
-import type { Client, RequestHandler, ServiceEngine } from '../../host/service-engine.js';
-import { REQUEST_HEADER } from '../../protocol/packet.js';
-import { InfoFlag, NodeState, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
+import type { Client, RequestHandler, ServiceEngine } from '../../host/contract/service-engine.js';
+import { REQUEST_HEADER } from '../../client/protocol/packet.js';
+import { InfoFlag, NodeState, QDEVICE_NODE_ID } from './protocol.js';
 import { Refusals, requestHandlers } from '../handlers.js';
 import type { NodeRecord } from './electorate.js';
 import { GRANTED, NO_INFO, ResponseId, infoMessage } from './requests.js';

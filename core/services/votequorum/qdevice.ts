@@ -1,9 +1,9 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
-import type { DeviceVote } from '../../host/durability.js';
-import type { Client } from '../../host/service-engine.js';
+import type { DeviceVote } from '../../host/contract/durability.js';
+import type { Client } from '../../host/contract/service-engine.js';
 import type { NodeRecord } from './electorate.js';
-import { NodeFlag } from '../../protocol/votequorum.js';
+import { NodeFlag } from './protocol.js';
 
 export const DEVICE_FLAGS =
   NodeFlag.QDEVICE_REGISTERED | NodeFlag.QDEVICE_ALIVE | NodeFlag.QDEVICE_CAST_VOTE | NodeFlag.QDEVICE_MASTER_WINS;

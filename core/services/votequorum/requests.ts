@@ -1,9 +1,9 @@
 import { CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { Client, RequestHandler } from '../../host/service-engine.js';
+import type { Client, RequestHandler } from '../../host/contract/service-engine.js';
 import { requestHandlers, type Refusals } from '../handlers.js';
-import type { Outbox } from '../../host/outbox.js';
-import { response, textAt } from '../../protocol/packet.js';
+import type { Outbox } from '../../host/contract/outbox.js';
+import { response, textAt } from '../../client/protocol/packet.js';
 import type { NodeRecord } from './electorate.js';
 import type { VotequorumEngine } from './engine.js';
 import {
@@ -17,7 +17,7 @@ import {
   Reconfigure,
   reconfigureBody,
   RingFn,
-} from '../../protocol/votequorum.js';
+} from './protocol.js';
 
 const { OK, ERR_TRY_AGAIN, ERR_INVALID_PARAM, ERR_ACCESS, ERR_NOT_EXIST, ERR_EXIST } = CsErrorCode;
 

@@ -1,10 +1,10 @@
 import { CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { Client } from '../../host/service-engine.js';
+import type { Client } from '../../host/contract/service-engine.js';
 import type { RingId } from '../../base/ring.js';
-import { Track, event } from '../../protocol/packet.js';
+import { Track, event } from '../../client/protocol/packet.js';
 import type { Electorate } from './electorate.js';
-import { NodeFlag, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
+import { NodeFlag, QDEVICE_NODE_ID } from './protocol.js';
 
 const EventId = { QUORUM: 3, EXPECTED_VOTES: 4, NODE_LIST: 5 } as const;
 

@@ -1,9 +1,9 @@
 import { messageOf } from '../../base/errors.js';
 import type { Timer } from '../../base/clock.js';
 import type { Power, Watchdog } from '../../base/power.js';
-import type { ServiceEngine } from '../../host/service-engine.js';
+import type { ServiceEngine } from '../../host/contract/service-engine.js';
 import type { Tracker } from '../cmap/key-trackers.js';
-import { TrackEvent, ValueType } from '../../protocol/cmap.js';
+import { TrackEvent, ValueType } from '../cmap/protocol.js';
 import type { MonDependencies } from '../mon/engine.js';
 import { GuardedResource } from './resource.js';
 

@@ -1,6 +1,6 @@
 import type { Timer } from '../../base/clock.js';
 import type { KeyChange } from '../cmap/key-trackers.js';
-import { TrackEvent, ValueType } from '../../protocol/cmap.js';
+import { TrackEvent, ValueType } from '../cmap/protocol.js';
 import type { MonDependencies } from '../mon/engine.js';
 import { periodIn } from '../mon/period.js';
 

@@ -1,5 +1,5 @@
 import { invariant } from '../../base/invariant.js';
-import type { FrameMemory } from '../../net/frame-memory.js';
+import type { FrameMemory } from '../net/frame-memory.js';
 import { Guarantee } from '../../base/ring.js';
 import { MCAST_HEADER_BYTES } from '../srp/port.js';
 import { CONTINUATION_AT, COUNT_AT, FRAGMENTED_AT, LENGTH_BYTES, PACKET_HEADER_BYTES } from './packet.js';

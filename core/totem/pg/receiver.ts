@@ -1,6 +1,6 @@
 import type { Logger } from '../../base/logger.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
-import type { FrameMemory } from '../../net/frame-memory.js';
+import type { FrameMemory } from '../net/frame-memory.js';
 import { Assembly, BufferPool } from './assembly.js';
 import { MCAST_HEADER_BYTES, mcastOriginator } from '../wire/mcast.js';
 import type { PackingCounters } from './counters.js';

@@ -1,4 +1,4 @@
-import type { FrameBatch } from '../../net/transport.js';
+import type { FrameBatch } from '../net/transport.js';
 import { sameRing } from '../../base/ring.js';
 import { byteOrderOf, FrameType, frameTypeOf } from '../wire/header.js';
 import { decodeReport } from '../wire/health-report.js';

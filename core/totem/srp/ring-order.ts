@@ -1,6 +1,6 @@
 import { Fifo } from '../../base/fifo.js';
 import { invariant } from '../../base/invariant.js';
-import type { FrameMemory } from '../../net/frame-memory.js';
+import type { FrameMemory } from '../net/frame-memory.js';
 import type { RingId } from '../../base/ring.js';
 import { ByteWindow } from './byte-window.js';
 import { later, next, notAfter } from './sequence.js';

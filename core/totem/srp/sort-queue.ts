@@ -1,4 +1,4 @@
-import type { FrameMemory } from '../../net/frame-memory.js';
+import type { FrameMemory } from '../net/frame-memory.js';
 import { distance } from './sequence.js';
 
 /** The maximum number of unreleased messages; Corosync aborts when a member falls this far behind. A power of two. */

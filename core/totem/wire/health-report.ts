@@ -21,7 +21,7 @@ export interface Reception {
 }
 
 /**
- * A node's view of its own health and of its paths, like an RTCP receiver report (core/net/wire-formats.md). It follows a HOLD
+ * A node's view of its own health and of its paths, like an RTCP receiver report (core/totem/net/wire-formats.md). It follows a HOLD
  * CANCEL for ring 0.0, which Corosync ignores.
  */
 export interface HealthReport {

@@ -21,7 +21,7 @@ export function isSequencerFrame(
 }
 
 /**
- * A frame of a ring with `Feature.SEQUENCER`: a HOLD CANCEL, and a u32 for each field from `kind` on (core/net/wire-formats.md).
+ * A frame of a ring with `Feature.SEQUENCER`: a HOLD CANCEL, and a u32 for each field from `kind` on (core/totem/net/wire-formats.md).
  * One object is reused for all frames.
  */
 export class SequencerFrame {

@@ -9,7 +9,7 @@
 
 #include "../../src/daemon_user.h"
 
-/* These match core/protocol/socket-path.ts, core/protocol/libqb/names.ts and core/client/default-daemon.ts. */
+/* These match core/client/protocol/socket-path.ts, core/client/protocol/libqb/names.ts and core/client/default-daemon.ts. */
 #define DEFAULT_DIRECTORY "/run/chorale"
 #define DEFAULT_NAME "choraled"
 

@@ -17,7 +17,7 @@ namespace chorale {
 
 namespace {
 
-/** The format (core/net/cryptography.md): session, kind and counter in cleartext, the encrypted packet, and a tag over both. */
+/** The format (core/totem/net/cryptography.md): session, kind and counter in cleartext, the encrypted packet, and a tag over both. */
 constexpr size_t kSession = 8;
 constexpr size_t kHeader = 16;
 constexpr size_t kTag = 16;

@@ -8,7 +8,7 @@ namespace chorale {
 
 namespace {
 
-// The layouts are those of core/protocol/libqb/layout.ts and core/protocol/list.ts.
+// The layouts are those of core/client/protocol/libqb/layout.ts and core/client/protocol/list.ts.
 constexpr size_t kChunkHeader = 8;
 constexpr uint32_t kComplete = 0xa1a1a1a1;
 constexpr uint32_t kDead = 0xd0d0d0d0;

@@ -11,10 +11,10 @@
 
 namespace chorale {
 
-/** Largest UDP payload; LARGE_FRAME_BYTES of core/net/frame-memory.ts. */
+/** Largest UDP payload; LARGE_FRAME_BYTES of core/totem/net/frame-memory.ts. */
 constexpr uint32_t kLargeFrameBytes = 65536;
 
-/** In Arena::held; HELD_RELEASED of core/net/frame-memory.ts. */
+/** In Arena::held; HELD_RELEASED of core/totem/net/frame-memory.ts. */
 constexpr uint8_t kReleased = 0x80;
 constexpr uint8_t kMaxHolds = 0x7f;
 
@@ -70,7 +70,7 @@ class FreeStack {
   int32_t capacity_ = 0;
 };
 
-/** Frame memory: small slots, then large ones, and the two free stacks. See core/net/frame-memory.ts. */
+/** Frame memory: small slots, then large ones, and the two free stacks. See core/totem/net/frame-memory.ts. */
 class Arena {
  public:
   /** Returns a frame's bytes and sets `room` to its capacity; null if there is no such frame. */

@@ -6,7 +6,7 @@ namespace chorale {
 
 namespace {
 
-// The header of a DATA packet, as in core/knet/packet.ts.
+// The header of a DATA packet, as in core/totem/knet/packet.ts.
 constexpr int32_t kHeaderBytes = 14;
 constexpr uint8_t kVersion = 1;
 constexpr uint8_t kData = 0;

@@ -3,7 +3,7 @@
 #include "arena.h"
 
 // A run is a large frame with the payloads of consecutive fragments of one knet message, followed by the header of the first of them.
-// JavaScript handles it as one packet, and keeps the frame as the message's (core/knet/assembly.ts).
+// JavaScript handles it as one packet, and keeps the frame as the message's (core/totem/knet/assembly.ts).
 
 namespace chorale {
 

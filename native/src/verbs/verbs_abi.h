@@ -5,7 +5,7 @@
 
 /**
  * The part of the libibverbs ABI (rdma-core 32 and newer) that the addon uses. It is declared here so that the addon builds and loads
- * without the headers or the library. spec-tests/lab/verbs/abi.cc compares the layouts with the real header. Long runs of
+ * without the headers or the library. spec-tests/support/lab/verbs/abi.cc compares the layouts with the real header. Long runs of
  * fields that the addon does not use are padding.
  */
 namespace chorale::verbs {

@@ -1,5 +1,5 @@
 import { concat } from 'chorale/sdk/library';
-import type { FenceEvent } from '../state.js';
+import type { FenceEvent } from '../domain/state.js';
 import type { FenceNodeStatus, FenceStatus } from '../status.js';
 
 /* libfenced's protocol: a request and a reply begin with eight 32-bit words in host order, which is little-endian on all platforms. */

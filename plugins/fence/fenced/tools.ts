@@ -8,9 +8,9 @@ import {
   type Sockets,
 } from 'chorale/sdk/engine';
 import type { ConfiguredNode } from '../configuration/types.js';
-import type { LocalNode } from '../local-node.js';
+import type { LocalNode } from '../node/local-node.js';
 import { NodeOperations } from '../operations.js';
-import { runDirectoryOf } from '../other-fencers.js';
+import { runDirectoryOf } from '../node/other-fencers.js';
 import type { OperationServer } from '../server.js';
 import { Command, replyTo, requestIn, type Request } from './protocol.js';
 

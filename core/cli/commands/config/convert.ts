@@ -1,20 +1,20 @@
 import { fchmodSync, fstatSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../base/errors.js';
-import { convertConfig, type ConfigFormat } from '../../../config/convert/convert.js';
-import { modeFor } from '../../../config/file-mode.js';
-import { thisHost } from '../../../config/host.js';
-import { parseClusterXml } from '../../../config/cluster-conf/xml.js';
-import type { Environment } from '../../../config/environment.js';
-import { ConfigError, formatProblem } from '../../../config/errors.js';
-import { loadConfig } from '../../../config/load.js';
-import type { ListedNode } from '../../../config/openais/rings.js';
-import { parseCorosyncConf } from '../../../config/parser.js';
-import type { ConfigSource } from '../../../config/sources/source.js';
-import { Source, isWarning, textsOf } from '../../../config/validation/faults.js';
-import { runValidator } from '../../../config/validation/validator-process.js';
-import type { CommandContext } from '../../../command/command-io.js';
-import { usage } from '../../../command/context.js';
+import { convertConfig, type ConfigFormat } from '../../../daemon/config/convert/convert.js';
+import { modeFor } from '../../../daemon/config/file-mode.js';
+import { thisHost } from '../../../daemon/config/host.js';
+import { parseClusterXml } from '../../../daemon/config/cluster-conf/xml.js';
+import type { Environment } from '../../../daemon/config/environment.js';
+import { ConfigError, formatProblem } from '../../../daemon/config/errors.js';
+import { loadConfig } from '../../../daemon/config/load.js';
+import type { ListedNode } from '../../../daemon/config/openais/rings.js';
+import { parseCorosyncConf } from '../../../daemon/config/parser.js';
+import type { ConfigSource } from '../../../daemon/config/sources/source.js';
+import { Source, isWarning, textsOf } from '../../../daemon/config/validation/faults.js';
+import { runValidator } from '../../../daemon/config/validation/validator-process.js';
+import type { CommandContext } from '../../../client/command/command-io.js';
+import { usage } from '../../../client/command/context.js';
 import { usable } from './usable.js';
 
 export interface ConvertFlags {

@@ -1,7 +1,7 @@
-import type { CommandContext } from '../../../command/command-io.js';
-import { confdbOfEnvironment } from '../../../config/cluster-conf/confdb-standalone.js';
-import { thisHost } from '../../../config/host.js';
-import { FIXED_BYTES } from '../../../protocol/confdb.js';
+import type { CommandContext } from '../../../client/command/command-io.js';
+import { confdbOfEnvironment } from '../../../daemon/config/cluster-conf/confdb-standalone.js';
+import { thisHost } from '../../../daemon/config/host.js';
+import { FIXED_BYTES } from '../../../services/confdb/protocol.js';
 import { usable } from './usable.js';
 
 /** Answers the requests of libconfdb in standalone mode (native/confdb/standalone.c), until standard input ends. */

@@ -1,12 +1,12 @@
 import { printable } from '../../../base/printable.js';
-import { differentSettings, effectiveSettings } from '../../../config/effective.js';
-import type { SettingValue } from '../../../config/directives/fields.js';
-import { shownDifference, withoutFingerprints } from '../../../config/fingerprint.js';
-import { thisHost } from '../../../config/host.js';
-import { loadConfig, type LoadedConfig } from '../../../config/load.js';
-import { CommandExit } from '../../../command/exit-codes.js';
-import { show, type JsonOption } from '../../../command/options.js';
-import type { CommandContext } from '../../../command/command-io.js';
+import { differentSettings, effectiveSettings } from '../../../daemon/config/effective.js';
+import type { SettingValue } from '../../../daemon/config/directives/fields.js';
+import { shownDifference, withoutFingerprints } from '../../../daemon/config/fingerprint.js';
+import { thisHost } from '../../../daemon/config/host.js';
+import { loadConfig, type LoadedConfig } from '../../../daemon/config/load.js';
+import { CommandExit } from '../../../client/command/exit-codes.js';
+import { show, type JsonOption } from '../../../client/command/options.js';
+import type { CommandContext } from '../../../client/command/command-io.js';
 import { usable } from './usable.js';
 
 /** Prints the effective settings of a file. */

@@ -1,6 +1,6 @@
-import { ConfigError } from '../../../config/errors.js';
-import { CommandError } from '../../../command/context.js';
-import { CommandExit } from '../../../command/exit-codes.js';
+import { ConfigError } from '../../../daemon/config/errors.js';
+import { CommandError } from '../../../client/command/context.js';
+import { CommandExit } from '../../../client/command/exit-codes.js';
 
 /** Converts a ConfigError into a CommandError. */
 export async function usable<T>(made: Promise<T>, exitCode: number = CommandExit.FAILED): Promise<T> {

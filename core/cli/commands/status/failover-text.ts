@@ -1,6 +1,6 @@
-import type { FailoverView } from '../../../protocol/control.proto.js';
-import type { Overview } from '../../../protocol/overview.js';
-import type { Style } from '../../../command/style.js';
+import type { FailoverView } from '../../../client/protocol/control.proto.js';
+import type { Overview } from '../../../client/protocol/overview.js';
+import type { Style } from '../../../client/command/style.js';
 
 /** With leases, forming the new ring takes about this fraction of the timeout. */
 const FORMING_SHARE = 0.25;

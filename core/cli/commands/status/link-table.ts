@@ -1,7 +1,7 @@
-import type { LinkHostView } from '../../../protocol/control.proto.js';
-import type { Overview } from '../../../protocol/overview.js';
-import type { Style } from '../../../command/style.js';
-import { right, tableLines } from '../../../command/table.js';
+import type { LinkHostView } from '../../../client/protocol/control.proto.js';
+import type { Overview } from '../../../client/protocol/overview.js';
+import type { Style } from '../../../client/command/style.js';
+import { right, tableLines } from '../../../client/command/table.js';
 
 /** The state of each link to each other node. Empty for transports without per-node link state. */
 export function linkTable({ links, nodes }: Overview, style: Style): string[] {

@@ -1,7 +1,7 @@
 import { sum } from '../../../base/sum.js';
-import type { PluginStatus } from '../../../protocol/node-status.js';
-import type { Style } from '../../../command/style.js';
-import { right, tableLines } from '../../../command/table.js';
+import type { PluginStatus } from '../../../client/protocol/node-status.js';
+import type { Style } from '../../../client/command/style.js';
+import { right, tableLines } from '../../../client/command/table.js';
 
 const COLUMNS = ['service', right('id'), 'version', 'state', right('clients'), right('received'), right('sent'), ''];
 

@@ -2,20 +2,20 @@ import { printedConditions } from '../../../base/conditions.js';
 import { printable } from '../../../base/printable.js';
 import { duration } from '../../../base/duration.js';
 import { sum } from '../../../base/sum.js';
-import { printedRings } from '../../../protocol/condition-views.js';
-import type { ParentView, PluginView } from '../../../protocol/control.proto.js';
-import type { NodeState } from '../../../protocol/node-status.js';
-import { quorumPluginOf, workloadsOf, type Overview } from '../../../protocol/overview.js';
-import { formatTime } from '../../../log/line.js';
-import { ringsField } from '../../../command/rings-field.js';
-import { short, shortBytes } from '../../../command/short-number.js';
-import { plainStyle, type Style } from '../../../command/style.js';
-import { fieldLines, right, tableLines, tableOf } from '../../../command/table.js';
+import { printedRings } from '../../../client/protocol/condition-views.js';
+import type { ParentView, PluginView } from '../../../client/protocol/control.proto.js';
+import type { NodeState } from '../../../client/protocol/node-status.js';
+import { quorumPluginOf, workloadsOf, type Overview } from '../../../client/protocol/overview.js';
+import { formatTime } from '../../../base/log-line.js';
+import { ringsField } from '../../../client/command/rings-field.js';
+import { short, shortBytes } from '../../../client/command/short-number.js';
+import { plainStyle, type Style } from '../../../client/command/style.js';
+import { fieldLines, right, tableLines, tableOf } from '../../../client/command/table.js';
 import { failoverField } from './failover-text.js';
 import { linkTable } from './link-table.js';
 import { groupedWorkloadFields, workloadFields } from './workload-text.js';
-import { waitingFeaturesOf } from '../../../protocol/node-versions.js';
-import { conditionsOf, waitingNodes } from '../../../protocol/node-warnings.js';
+import { waitingFeaturesOf } from '../../../client/protocol/node-versions.js';
+import { conditionsOf, waitingNodes } from '../../../client/protocol/node-warnings.js';
 
 const MEANING: Readonly<Record<NodeState, string>> = {
   new: 'not started yet',

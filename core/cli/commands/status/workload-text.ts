@@ -1,5 +1,5 @@
-import type { Style } from '../../../command/style.js';
-import type { PluginView, WorkloadView } from '../../../protocol/control.proto.js';
+import type { Style } from '../../../client/command/style.js';
+import type { PluginView, WorkloadView } from '../../../client/protocol/control.proto.js';
 
 type Field = [name: string, value: string];
 

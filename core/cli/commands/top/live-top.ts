@@ -1,9 +1,9 @@
 import { messageOf } from '../../../base/errors.js';
-import { CommandError } from '../../../command/context.js';
-import type { Overview } from '../../../protocol/overview.js';
+import { CommandError } from '../../../client/command/context.js';
+import type { Overview } from '../../../client/protocol/overview.js';
 import { InteractiveScreen } from '../interactive.js';
-import type { CountOption, JsonOption } from '../../../command/options.js';
-import type { CommandIo } from '../../../command/command-io.js';
+import type { CountOption, JsonOption } from '../../../client/command/options.js';
+import type { CommandIo } from '../../../client/command/command-io.js';
 import { ratesBetween } from './rates.js';
 import { SORTS, topView, type TopModel } from './top-view.js';
 

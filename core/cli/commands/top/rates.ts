@@ -1,4 +1,4 @@
-import type { Overview } from '../../../protocol/overview.js';
+import type { Overview } from '../../../client/protocol/overview.js';
 
 /** Per-second rates of a client, or of this node's clients in a group. */
 export interface ClientRate {

@@ -1,13 +1,13 @@
 import { printable } from '../../../base/printable.js';
 import { duration } from '../../../base/duration.js';
-import { workloadsOf, type Overview } from '../../../protocol/overview.js';
-import { formatTime } from '../../../log/line.js';
-import { short } from '../../../command/short-number.js';
+import { workloadsOf, type Overview } from '../../../client/protocol/overview.js';
+import { formatTime } from '../../../base/log-line.js';
+import { short } from '../../../client/command/short-number.js';
 import { linkTable } from '../status/link-table.js';
 import { quorumText, stateText } from '../status/status-text.js';
-import { warningsOf } from '../../../protocol/node-warnings.js';
-import type { Style } from '../../../command/style.js';
-import { right, tableOf } from '../../../command/table.js';
+import { warningsOf } from '../../../client/protocol/node-warnings.js';
+import type { Style } from '../../../client/command/style.js';
+import { right, tableOf } from '../../../client/command/table.js';
 import { IDLE, type ClientRate, type Rates } from './rates.js';
 
 /** Sort keys of clients and groups. */

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ControlClient } from '../../../client/control-client.js';
-import { explained, socketOf, timeoutOf, type DaemonChoice } from '../../../command/context.js';
-import type { Overview } from '../../../protocol/overview.js';
+import { explained, socketOf, timeoutOf, type DaemonChoice } from '../../../client/command/context.js';
+import type { Overview } from '../../../client/protocol/overview.js';
 import { plainJson } from '../../../base/plain-json.js';
 import { statusData } from '../status/status-text.js';
-import type { CommandIo } from '../../../command/command-io.js';
+import type { CommandIo } from '../../../client/command/command-io.js';
 import { liveTop, type TopOptions } from './live-top.js';
 import { ratesBetween } from './rates.js';
 import { topLine } from './top-view.js';

@@ -1,5 +1,0 @@
-import { query } from '../../protocol/sessions.js';
-import { MemberList } from './members.proto.js';
-
-/** Answered as soon as the members differ from those of the request. */
-export const NEXT_MEMBERS = query(8, MemberList, MemberList);

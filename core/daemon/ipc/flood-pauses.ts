@@ -1,0 +1,44 @@
+import type { Cpus } from '../../platform/cpus.js';
+
+/** Shorter than a client of libqb needs to send the 278 requests at which it spins. */
+export const PAUSE_MS = 0.6;
+/** A pause that only tests for a flood. */
+const TRIAL_MS = 0.2;
+/** Requests per pause that mark a client as flooding. One that waits for its replies sends at most one. */
+const FLOOD_REQUESTS = 2;
+/** A client with this many unread requests floods. */
+const FLOOD_BACKLOG = 48;
+/** With this many, no pause is needed. */
+const ENOUGH_REQUESTS = 200;
+/** Consecutive pauses in which a client may make no progress, since it does not get a CPU in each. */
+export const MAX_UNPRODUCTIVE_PAUSES = 8;
+/** Wake-ups between trial pauses: few enough to leave the 99th percentile of latency alone. */
+const TRIAL_INTERVAL = 256;
+
+/**
+ * A real-time daemon preempts a client for each request, and spends a token rotation on that one request. When CPUs are scarce, the
+ * client then hardly runs. So while a client floods, the daemon pauses briefly before reading, to let requests accumulate.
+ */
+export class FloodPauses {
+  private pausesLeft = 0;
+  private toSkip = TRIAL_INTERVAL;
+
+  /** `waiting` returns the largest number of unread requests of any client. */
+  constructor(
+    private readonly cpus: Cpus,
+    private readonly waiting: () => number,
+  ) {}
+
+  /** Call before reading requests. */
+  pauseIfWorthIt(): void {
+    const before = this.waiting();
+    if (before >= FLOOD_BACKLOG) this.pausesLeft = MAX_UNPRODUCTIVE_PAUSES;
+    if (before >= ENOUGH_REQUESTS) return;
+    if (this.pausesLeft === 0 && this.toSkip-- > 0) return;
+    const isBusy = this.cpus.areAllBusy();
+    if (isBusy) this.cpus.yieldFor(this.pausesLeft > 0 ? PAUSE_MS : TRIAL_MS);
+    const isFlood = isBusy && this.waiting() - before >= FLOOD_REQUESTS;
+    this.pausesLeft = isFlood ? MAX_UNPRODUCTIVE_PAUSES : Math.max(0, this.pausesLeft - 1);
+    this.toSkip = TRIAL_INTERVAL;
+  }
+}

@@ -1,0 +1,162 @@
+import { close, writeSync, writev } from 'node:fs';
+import { crc32 } from 'node:zlib';
+import { messageOf } from '../../base/errors.js';
+import { createRecorderFile } from './create-file.js';
+import { BLOCK_HEADER_BYTES, DATA_BLOCK, END_BLOCK, MAGIC, type StopReason } from './format.js';
+
+const BLOCK_BYTES = 64 * 1024;
+/** The recording stops when this many blocks (8 MiB) are waiting for the disk. */
+const MAX_PENDING_BLOCKS = 128;
+/** A partial block is written after this time, which bounds the loss if the process is killed. */
+const FLUSH_MS = 1000;
+/** Size of the end block. */
+const END_BYTES = BLOCK_HEADER_BYTES + 16;
+
+/** `close` does not wait for a disk whose current write has taken longer than this. */
+const HANGS_MS = 1000;
+
+interface Writing {
+  readonly block: Buffer;
+  readonly length: number;
+  readonly position: number;
+}
+
+/** A size-limited file that is written asynchronously in blocks. A slow or full disk stops the recording, not the node. */
+export class BlockFile {
+  /** The block being filled; its data starts at BLOCK_HEADER_BYTES. */
+  block: Buffer = Buffer.allocUnsafe(BLOCK_BYTES);
+  /** The write offset in `block`. */
+  at = BLOCK_HEADER_BYTES;
+  /** Set once the recording has stopped. */
+  stopReason: StopReason | undefined;
+  private readonly file: number;
+  private position = MAGIC.length;
+  private number = 0;
+  private readonly idle: Buffer[] = [];
+  /** Pending blocks, oldest first; the first `inFlight` of them are being written. */
+  private readonly writing: Writing[] = [];
+  private inFlight = 0;
+  private sinceMs = 0;
+  private readonly timer: NodeJS.Timeout;
+
+  /**
+   * Creates the file with mode 0600, and renames an existing one to NAME.1. Throws the system's error.
+   * @param limit maximum file size in bytes
+   * @param stopped called once, with a text for the log, if the recording stops before it is closed
+   */
+  constructor(
+    readonly path: string,
+    private readonly limit: number,
+    private readonly stopped: (reason: StopReason, text: string) => void,
+  ) {
+    this.file = createRecorderFile(path, MAGIC);
+    this.timer = setInterval(() => this.flush(), FLUSH_MS).unref();
+  }
+
+  /** The current file size. */
+  get bytes(): number {
+    return this.position;
+  }
+
+  /** Makes room for up to `length` bytes, at most 64, in the block. */
+  ensure(length: number): void {
+    if (this.at + length > BLOCK_BYTES) this.next();
+  }
+
+  /** Appends bytes, which may span blocks. */
+  copy(bytes: Uint8Array, offset: number, length: number): void {
+    for (const end = offset + length; offset < end;) {
+      if (this.at === BLOCK_BYTES) this.next();
+      const chunk = Math.min(end - offset, BLOCK_BYTES - this.at);
+      // Most chunks are short, and subarray would allocate.
+      if (chunk < 128) for (let i = 0; i < chunk; i++) this.block[this.at + i] = bytes[offset + i]!;
+      else this.block.set(bytes.subarray(offset, offset + chunk), this.at);
+      this.at += chunk;
+      offset += chunk;
+    }
+  }
+
+  /** Queues the current partial block. */
+  flush(): void {
+    if (this.at > BLOCK_HEADER_BYTES) this.next();
+  }
+
+  /** Ends the recording. Later data is discarded. */
+  stop(reason: StopReason, text: string): void {
+    if (this.stopReason !== undefined) return;
+    this.stopReason = reason;
+    clearInterval(this.timer);
+    const end = Buffer.alloc(END_BYTES);
+    end.write(reason, BLOCK_HEADER_BYTES, 'latin1');
+    this.send(end, END_BLOCK, BLOCK_HEADER_BYTES + reason.length);
+    this.at = BLOCK_HEADER_BYTES;
+    if (reason !== 'closed') this.stopped(reason, text);
+  }
+
+  /** Writes all pending blocks synchronously, for use at process exit. */
+  close(): void {
+    this.flush();
+    this.stop('closed', '');
+    if (this.inFlight > 0 && performance.now() - this.sinceMs > HANGS_MS) return;
+    try {
+      for (const { block, length, position } of this.writing) writeSync(this.file, block, 0, length, position);
+    } catch {
+      // The asynchronous write of the same bytes reports the error, if the process lives long enough.
+    }
+  }
+
+  private next(): void {
+    if (this.stopReason !== undefined) {
+      this.at = BLOCK_HEADER_BYTES;
+      return;
+    }
+    const { block, at } = this;
+    if (this.position + BLOCK_BYTES + END_BYTES > this.limit) {
+      this.stop('full', `the file has reached its limit of ${this.limit} bytes (system.flight_recorder_limit)`);
+      return;
+    }
+    if (this.writing.length >= MAX_PENDING_BLOCKS) {
+      this.stop('behind', `the disk is too slow`);
+      return;
+    }
+    this.block = this.idle.pop() ?? Buffer.allocUnsafe(BLOCK_BYTES);
+    this.at = BLOCK_HEADER_BYTES;
+    this.send(block, DATA_BLOCK, at);
+  }
+
+  private send(block: Buffer, kind: number, length: number): void {
+    block.writeUInt32LE(kind, 0);
+    block.writeUInt32LE(length - BLOCK_HEADER_BYTES, 4);
+    block.writeUInt32LE(this.number++, 8);
+    block.writeUInt32LE(crc32(block.subarray(BLOCK_HEADER_BYTES, length)), 12);
+    this.writing.push({ block, length, position: this.position });
+    this.position += length;
+    this.write();
+  }
+
+  /** One write at a time, so that a hung disk blocks only one thread of the pool. */
+  private write(): void {
+    if (this.inFlight > 0 || this.writing.length === 0) return;
+    const blocks = this.writing.map(({ block, length }) => block.subarray(0, length));
+    this.inFlight = blocks.length;
+    this.sinceMs = performance.now();
+    const total = blocks.reduce((sum, block) => sum + block.length, 0);
+    writev(this.file, blocks, this.writing[0]!.position, (error, written) => this.written(total, error, written));
+  }
+
+  private written(total: number, error: NodeJS.ErrnoException | null, written: number): void {
+    for (const { block } of this.writing.splice(0, this.inFlight)) {
+      if (block.length === BLOCK_BYTES) this.idle.push(block);
+    }
+    this.inFlight = 0;
+    if (error !== null || written < total) {
+      this.stop(
+        'write failed',
+        `${this.path} cannot be written: ${error === null ? 'the disk is full' : messageOf(error)}`,
+      );
+    }
+    this.write();
+    // The last write has completed.
+    if (this.stopReason !== undefined && this.inFlight === 0) close(this.file, () => undefined);
+  }
+}

@@ -1,0 +1,62 @@
+import type { Command } from 'commander';
+import { plainJson } from '../../../base/plain-json.js';
+import { printable } from '../../../base/printable.js';
+import type { CommandContext, CommandIo } from '../../../client/command/command-io.js';
+import { CommandError, failed, usage } from '../../../client/command/context.js';
+import { CommandExit } from '../../../client/command/exit-codes.js';
+import { show, withJson, type JsonOption } from '../../../client/command/options.js';
+import { ClusterError } from '../client/index.js';
+import { thrownByHandlers } from '../client/services.js';
+import { THROWN } from '../protocol/defined.js';
+import { jsonArgument } from './json-argument.js';
+import { readInput, utf8Of, valueText } from './map.js';
+import { withDefinedService } from './with-service.js';
+
+/** `chorale service call`. */
+export function addCall(service: Command, { io, daemon }: CommandContext): void {
+  withJson(service.command('call'), 'print { "result": ... } on one line')
+    .summary('call a change or a read')
+    .description(
+      'Calls an operation, and prints its result as JSON, or in base64 if it is bytes. Exits with 1 if the handler throws, with 2 ' +
+        'if a validator refuses an argument, and with 6 if it is unknown whether a change has taken effect.',
+    )
+    .argument('<service>', 'the name of the service')
+    .argument('<operation>', 'the name of a change or a read')
+    .argument('[json...]', `the arguments, each as JSON, such as 7 or '"text"'; - is standard input`)
+    .action(async (name: string, operation: string, texts: string[], options: JsonOption) => {
+      const args = await argumentsOf(texts, io);
+      const result = await withDefinedService(daemon(), name, (cluster) =>
+        cluster.call(name, operation, args).catch((error: Error) => {
+          throw commandError(error, `${name}.${operation}`);
+        }),
+      );
+      const isBytes = result instanceof Uint8Array;
+      const data = isBytes ? { result: valueText(result), encoding: 'base64' } : { result };
+      show(io, options, data, () => (isBytes ? valueText(result) : (plainJson(result, 2) ?? '')));
+    });
+}
+
+async function argumentsOf(texts: string[], io: CommandIo): Promise<unknown[]> {
+  if (texts.indexOf('-') !== texts.lastIndexOf('-')) throw usage('only one argument can come from standard input');
+  const input = texts.includes('-') ? utf8Of(await readInput(io), 'standard input is not valid UTF-8: convert it') : '';
+  return texts.map((text, at) => {
+    const example = /^[\w ./:@-]{1,40}$/.test(text) && text !== '-' ? text : 'text';
+    const remedy = `correct it, or quote a string as in '"${example}"'`;
+    return jsonArgument(text === '-' ? input : text, `argument ${at + 1} is not valid JSON: ${remedy}`);
+  });
+}
+
+function commandError(error: Error, handler: string): Error {
+  if (error instanceof ClusterError && !(error.code === 'INVALID_ARGUMENT' && thrownByHandlers.has(error))) {
+    const { code, message } = error;
+    const exitCode = code === 'OUTCOME_UNKNOWN' ? CommandExit.UNKNOWN : CommandExit.FAILED;
+    return new CommandError(code === 'INVALID_ARGUMENT' ? CommandExit.USAGE : exitCode, printable(message), code);
+  }
+  const { name, message } = error;
+  const fields = Object.entries(error).filter(([field]) => field !== 'name');
+  const details = fields.length === 0 ? '' : ` ${plainJson(Object.fromEntries(fields))}`;
+  const { code = THROWN } = error as { code?: string | number };
+  const [, place] = /\n +at \S+ \((.*:\d+:\d+)\)/.exec(error.stack ?? '') ?? [];
+  const text = `${handler} has thrown ${name}: ${message}${details}${place === undefined ? '' : ` at ${place}`}`;
+  return failed(printable(text), String(code));
+}

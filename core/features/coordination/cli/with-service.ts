@@ -1,0 +1,29 @@
+import { CommandError, usage, withControl, type DaemonChoice } from '../../../client/command/context.js';
+import type { Overview } from '../../../client/protocol/overview.js';
+import type { Cluster } from '../client/index.js';
+import { withCluster } from './with-cluster.js';
+
+/** The control socket is closed to users of an `access` section, and missing in a container. */
+const NO_CONTROL = ['CS_ERR_ACCESS', 'CS_ERR_LIBRARY'];
+
+/** For a running service. In every release, the status of a defined one has these fields. */
+export function isDefined({ plugins }: Overview, name: string): boolean {
+  const fields = plugins.find(({ service }) => service === name)?.fields ?? [];
+  return ['version', 'keys'].every((wanted) => fields.some((field) => field.name === wanted));
+}
+
+/** `withCluster` for a defined service. Another kind of service is refused, because it would take the requests for its own. */
+export async function withDefinedService<T>(
+  choice: DaemonChoice,
+  name: string,
+  work: (cluster: Cluster) => Promise<T>,
+): Promise<T> {
+  const overview = await withControl(choice, (control) => control.overview()).catch((error: unknown) => {
+    if (!(error instanceof CommandError && NO_CONTROL.includes(error.code!))) throw error;
+  });
+  // A satellite lists no defined service, so an unknown name passes.
+  const isRunning = overview?.status.services.some(({ service, state }) => service === name && state === 'running');
+  if (isRunning && !isDefined(overview!, name))
+    throw usage(`service ${name} is not one that defineService has created: see "chorale service list"`);
+  return withCluster(choice, work, 'chorale');
+}

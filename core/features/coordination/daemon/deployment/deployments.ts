@@ -1,0 +1,111 @@
+import { join } from 'node:path';
+import { messageOf } from '../../../../base/errors.js';
+import { diskDirectoryOf, type ServiceDisk } from '../../../../base/service-disk.js';
+import { DEPLOYMENTS_SERVICE_ID, SERVICE_IDS } from '../../../../base/service-table.js';
+import { capabilitiesPart, portsPart } from '../../../../daemon/parts/machine.js';
+import type { Composition } from '../../../../daemon/parts/part.js';
+import { recorderPart } from '../../../../daemon/parts/recorder.js';
+import type { CapabilityUser } from '../../../../host/contract/capabilities.js';
+import type { HostedService } from '../../../../host/hosted-service.js';
+import { syncDirectory } from '../../../../platform/durable-file.js';
+import { remove } from '../../../../platform/file-system.js';
+import { DEPLOYMENTS, type DeploymentCommand } from '../../../../client/protocol/deployment.js';
+import type { DeploymentActions, DeploymentNode } from '../../deployment/contract.js';
+import type { Progress } from '../../deployment/coordinator.js';
+import type { DeploymentEngine } from '../../deployment/engine.js';
+import { deploymentPlugin } from '../../deployment/plugin.js';
+import { Bundles } from './bundles.js';
+import { Requests } from './requests.js';
+
+const UNOBSERVED: Progress = { waiting: '', end: () => undefined };
+
+/** Connects the deployment service to a daemon, or to its replay. */
+export class Deployments implements DeploymentNode {
+  readonly bundles = new Bundles();
+  readonly requests: Requests;
+  readonly awaited: Set<string>;
+
+  constructor(
+    readonly daemon: Composition,
+    readonly mode: { readonly isDevelopment: boolean; readonly isReplay: boolean; readonly awaited: readonly string[] },
+  ) {
+    this.awaited = new Set(mode.awaited);
+    this.requests = new Requests(this);
+  }
+
+  get hosted(): HostedService | undefined {
+    const hosted = this.host().service(DEPLOYMENTS);
+    return hosted?.id === DEPLOYMENTS_SERVICE_ID ? hosted : undefined;
+  }
+
+  get engine(): DeploymentEngine | undefined {
+    return this.hosted?.engine as DeploymentEngine | undefined;
+  }
+
+  host() {
+    return this.daemon.node.host;
+  }
+
+  refusalOf(member: number): string | undefined {
+    const { node } = this.daemon;
+    const services = node.host.servicesOf(member);
+    if (services === undefined || member === node.nodeId) return undefined;
+    if (!services.has(SERVICE_IDS.maintenance)) return 'it runs Corosync: upgrade it';
+    if (services.has(SERVICE_IDS.management)) return undefined;
+    return 'it is an embedded node, or was started without "system.manage_config: yes": stop it, or restart it with that';
+  }
+
+  /** Throws a PluginError if a plugin has the service's name. */
+  load(): void {
+    if (this.hosted === undefined) this.command({ kind: 'load' });
+  }
+
+  command(command: DeploymentCommand, progress?: Progress): void {
+    const { node } = this.daemon;
+    if (node.state === 'crashed' || node.state === 'left') return;
+    this.daemon.get(recorderPart).command('deployment', command, () => this.perform(command, progress));
+  }
+
+  perform(command: DeploymentCommand, progress = UNOBSERVED): void {
+    if (command.kind === 'load') return this.host().load([{ plugin: deploymentPlugin(this) }]);
+    this.hosted?.runCallback("an operator's change", () => {
+      const { coordinator } = this.engine!;
+      if (command.kind === 'submit') coordinator.submit(command.id, command.change, progress);
+      else coordinator.cancel(command.id);
+    });
+  }
+
+  effectsFor(user: CapabilityUser): DeploymentActions {
+    const { daemon } = this;
+    const { ports } = daemon.get(portsPart);
+    /** A replay does no work, because the recording has the outcome. */
+    const report = (what: string, done: (problem?: string) => void, work: () => Promise<unknown>): void => {
+      const port = ports.once<{ problem?: string }>(user, what, ({ problem }) => done(problem));
+      if (this.mode.isReplay) return;
+      work().then(
+        () => port.emit({}),
+        (error: unknown) => port.emit({ problem: messageOf(error) }),
+      );
+    };
+    return {
+      codeOf: (bundle, chunks) => this.bundles.codeOf(bundle, chunks),
+      tryImport: ({ id, outline }, chunks, done) =>
+        report('the import of a bundle', done, async () => {
+          const { name, version } = await this.bundles.tryImport(id, chunks);
+          if (name !== outline.name || version !== outline.version)
+            throw new Error(`it defines version ${version} of service ${name} here; both must not depend on the host`);
+        }),
+      deleteState: (service, done) => {
+        const { stateDir } = daemon.config.system;
+        const disk = daemon.get(capabilitiesPart).capabilities!['disk']!({ ...user, service }) as ServiceDisk;
+        // This waits for the last writes of the service, which would create the directory again.
+        disk.submit({ op: 'list' }, () =>
+          report('the deletion of a state', done, async () => {
+            await remove(join(stateDir, diskDirectoryOf(service, daemon.node.nodeId)), { recursive: true });
+            await syncDirectory(stateDir);
+          }),
+        );
+      },
+    };
+  }
+}

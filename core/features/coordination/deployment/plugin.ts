@@ -1,0 +1,22 @@
+import { DEPLOYMENTS_SERVICE_ID } from '../../../base/service-table.js';
+import { definePlugin, type Plugin } from '../../../host/contract/plugin.js';
+import { DEPLOYMENTS } from '../../../client/protocol/deployment.js';
+import { DEPLOYMENT_ACTIONS, type DeploymentNode } from './contract.js';
+import { DeploymentEngine } from './engine.js';
+
+export function deploymentPlugin(node: DeploymentNode): Plugin {
+  return definePlugin({
+    name: DEPLOYMENTS,
+    version: '1.0.0',
+    sdk: 1,
+    service: { id: DEPLOYMENTS_SERVICE_ID, name: DEPLOYMENTS },
+    requires: [DEPLOYMENT_ACTIONS],
+    create: (context) => new DeploymentEngine(context, node),
+    monitoring: {
+      status: ({ current, loader }: DeploymentEngine) => ({
+        fields: current.services.size > 0 ? { services: current.services.size } : {},
+        conditions: loader.conditions,
+      }),
+    },
+  });
+}

@@ -1,0 +1,299 @@
+import type { ConfigurationView } from '../../base/configuration.js';
+import { toBytes } from '../../base/bytes.js';
+import type { Authority } from '../authority/authority.js';
+import type { NodeAuthority } from '../authority/node-authority.js';
+import { Container } from '../contract/container.js';
+import { watched, type CallWatch } from '../turns/call-watch.js';
+import type { CapabilityUser } from '../contract/capabilities.js';
+import { ClockScope } from './clock-scope.js';
+import { subsystemKey } from '../../base/subsystems.js';
+import type { Timer } from '../../base/clock.js';
+import { IDLE_DISK, type ServiceDisk } from '../../base/service-disk.js';
+import { DEPLOYMENTS_SERVICE_ID, isThirdPartyId } from '../../base/service-table.js';
+import type { ClusterView } from '../contract/durability.js';
+import { checkEngine } from './engine-check.js';
+import { PluginError, type UncaughtError } from '../contract/errors.js';
+import { messageOf, traceOf } from '../../base/errors.js';
+import { rethrowViolation } from '../../base/invariant.js';
+import type { ServiceWork } from '../../base/fencing.js';
+import type { MessageView } from '../../base/message-view.js';
+import type { Store } from '../../base/store.js';
+import { DEFINITION } from '../../client/protocol/sessions.js';
+import { HostedService } from '../hosted-service.js';
+import { ModuleOrigin } from './module-origin.js';
+import { OriginWatch, type Origin } from './origins.js';
+import { STOP_PEERS, type StopPeers } from '../stopping/planned-stop.js';
+import { MissedRings } from '../sync/missed-rings.js';
+import type { Plugin, PluginContext, PluginSettings } from '../contract/plugin.js';
+import type { RingGate, Router } from '../router.js';
+import { StoredPluginMachine } from '../contract/plugin-machine.js';
+import { PluginModule } from './plugin-module.js';
+import type { ServiceEngine } from '../contract/service-engine.js';
+import type { ServiceHostDependencies } from '../service-host.js';
+import { needsSyncLimit } from '../sync/sync-wait.js';
+import { capability } from '../contract/tokens.js';
+import { Inbox } from '../turns/inbox.js';
+import { ServiceTurns, TurnScheduler } from '../turns/scheduler.js';
+import { WorkLimit } from '../turns/work-limit.js';
+
+export interface LoadRequest {
+  readonly plugin: Plugin;
+  /** The service version that the engine must have. Default: any. */
+  readonly serviceVersion?: number;
+  readonly settings?: PluginSettings;
+  /** @internal The plugin's auxiliaries are loaded too. A simulated node lists the ones that it wants. */
+  readonly withAuxiliaries?: true;
+  /** @internal A node starts without this plugin, if it cannot be loaded or started. */
+  readonly isOptional?: boolean;
+  /** The plugin that this one replaced. */
+  readonly before?: Plugin;
+  /** @internal The deployment service manages the plugin. */
+  readonly isDeployed?: true;
+  /** See `PluginContext.replaced`. */
+  readonly replaced?: readonly Plugin[];
+}
+
+/** The parts of a node from which its engines are created. */
+export interface PluginEnvironment extends ServiceHostDependencies {
+  /** Has the capabilities of the loaded plugins. */
+  readonly container: Container;
+  readonly router: Router;
+  /** @internal */
+  readonly scheduler: TurnScheduler;
+  readonly rules: ClusterView['rules'];
+  /** @internal */
+  readonly authority: NodeAuthority;
+  readonly watch: CallWatch;
+  /** @internal Gets each uncaught error of an engine that has not ended. */
+  onUncaught(error: UncaughtError): void;
+}
+
+/** A plugin with its engine, in a node. */
+export interface PluginInstance {
+  readonly request: LoadRequest;
+  readonly service: HostedService;
+  /** @internal Missing for a bundled plugin, whose uncaught errors are the node's, and for a defined service. */
+  readonly origin: Origin | undefined;
+  /** By name: the engine, and the capabilities that the plugin's module binds. */
+  readonly capabilities: ReadonlyMap<string, unknown>;
+}
+
+/**
+ * Creates a plugin's engine in a child container of the node's. It is invisible to other plugins until `publish`. On failure it
+ * releases everything and throws a PluginError.
+ */
+export function createInstance(
+  node: PluginEnvironment,
+  request: LoadRequest,
+  failed: (service: HostedService) => void,
+  synchronizeAgain: () => void = () => undefined,
+  localWork: () => readonly ServiceWork[] = () => [],
+): PluginInstance {
+  const { plugin } = request;
+  const { id, name } = plugin.service;
+  const { identity, entropy, store, capabilities = {} } = node;
+  const gate = new ServiceGate();
+  const log = node.loggerOf(subsystemKey(name));
+  const clock = new ClockScope(node.clock, (callback) => gate.run(callback));
+  const turns = new ServiceTurns(node.scheduler, (work) => gate.run(work, 'a step of long work'));
+  const handleDeferred = (fn: number, message: MessageView, sender: number): void => {
+    const error = gate.service!.handleDeferred(fn, message, sender);
+    if (error !== undefined) node.router.malformed(gate.service!, fn, sender, error);
+  };
+  // A defined service runs none of its author's code in steps.
+  const limit = needsSyncLimit(id, name, false) && !(DEFINITION in plugin) ? new WorkLimit(node.clock) : undefined;
+  gate.runsPluginHandlers = isThirdPartyId(id) && !(DEFINITION in plugin);
+  const isThirdParty = gate.runsPluginHandlers || (ModuleOrigin.of(plugin) !== undefined && !(DEFINITION in plugin));
+  const origin = isThirdParty ? originOf(node, plugin, () => ends.length === 0) : undefined;
+  const watch = origin === undefined ? node.watch : new OriginWatch(node.watch, origin);
+  const inbox = (gate.inbox = new Inbox(turns, handleDeferred, () => node.router.currentView(), limit));
+  const ends = [() => clock.close(), () => turns.close(), () => inbox.clear(), () => gate.log?.close()];
+  const release = (): void => ends.splice(0).forEach((end) => end());
+  const container = new Container({ parent: node.container });
+  const machine = new StoredPluginMachine(identity, store, clock);
+  const ring = node.router.ringOf(id, gate, name);
+  try {
+    const user: CapabilityUser = {
+      service: name,
+      log,
+      store,
+      run: (what, callback) => gate.run(callback, what),
+      onEnd: (callback) => void ends.push(callback),
+    };
+    // The capabilities of other plugins are inherited from the node's container.
+    for (const wanted of plugin.requires ?? []) {
+      if (container.isBound(capability(wanted)) || !Object.hasOwn(capabilities, wanted)) continue;
+      container.bind(capability(wanted)).toConstantValue(capabilities[wanted]!(user));
+    }
+    const disk = capabilities['disk']?.(user) as ServiceDisk | undefined;
+    const authority = node.authority.viewFor(user);
+    const context: PluginContext = {
+      nodeId: identity.nodeId,
+      clock,
+      turns,
+      entropy,
+      store: id < DEPLOYMENTS_SERVICE_ID ? store : scopedStore(store, name),
+      ...(disk && { disk }),
+      snapshotDisk: capabilities['snapshotDisk']?.(user) as ServiceDisk | undefined,
+      missedRings: new MissedRings(store, identity.nodeId, id),
+      machine,
+      log,
+      ring,
+      settings: request.settings ?? {},
+      // The bundled plugins ask the authority themselves, unless they keep the behaviour of their originals.
+      quorum: isThirdParty ? node.authority.asQuorum() : authority.provider,
+      authority,
+      cluster: clusterOf(node, user, isThirdParty ? authority : undefined),
+      replaced: request.replaced,
+      configuration: capabilities['configuration']?.(user) as ConfigurationView | undefined,
+      serviceEnvironment: capabilities['serviceEnvironment']?.(user),
+      exposure: capabilities['exposure']?.(user) as PluginContext['exposure'],
+      replicaObserver: capabilities['replicaObserver']?.(user),
+      synchronizeAgain,
+      localWork,
+      reportBug: (what, error) => gate.service?.bug(what, error),
+      capability: <T>(wanted: string): T => {
+        if (plugin.requires?.includes(wanted)) return container.get(capability<T>(wanted));
+        throw new PluginError(
+          'PLUGIN_UNKNOWN_REQUIREMENT',
+          `plugin ${describePlugin(plugin)} uses capability "${wanted}" without requiring it: add it to requires.`,
+        );
+      },
+      service: <T>(wanted: string) =>
+        container.isBound(capability(wanted)) ? container.get(capability<T>(wanted)) : undefined,
+    };
+    watch.add(plugin);
+    const module = plugin.module && new PluginModule(container, plugin, context);
+    if (module !== undefined) ends.unshift(() => watched(watch, name, 'stop', () => module.destroy()));
+    const engine = watched(watch, name, 'create', () =>
+      module === undefined ? plugin.create!(context) : module.createEngine(),
+    );
+    checkEngine(plugin, engine, request.serviceVersion);
+    const service = new HostedService(plugin, engine, identity.nodeId, release, log, watch, failed, inbox);
+    service.logFunctions = gate.log?.owner.functions;
+    gate.service = service;
+    gate.tx = service.counters.tx;
+    // A capability may be created only now.
+    const provided = watched(watch, name, 'create', () => capabilitiesOf(container, plugin, engine));
+    return { request, service, origin, capabilities: provided };
+  } catch (error) {
+    release();
+    rethrowViolation(error);
+    if (error instanceof PluginError) throw error;
+    throw new PluginError(
+      'PLUGIN_CREATE_FAILED',
+      `plugin ${describePlugin(plugin)} could not create its engine: ${messageOf(error)}`,
+      { cause: error },
+    );
+  }
+}
+
+/**
+ * Connects an engine's ring and timers to its state. They are created before the engine, and must do nothing after it has ended. Their
+ * callbacks run under the engine's error isolation.
+ */
+class ServiceGate implements RingGate {
+  service: HostedService | undefined;
+  runsPluginHandlers = false;
+  inbox: Inbox | undefined;
+  log: RingGate['log'];
+  tx: Float64Array = new Float64Array(0);
+
+  get view(): Inbox['view'] {
+    return this.inbox?.view;
+  }
+
+  get synchronizes(): boolean {
+    return this.service?.synchronizes === true;
+  }
+
+  get open(): boolean {
+    return this.service?.state === 'running';
+  }
+
+  run(callback: () => void, what = 'timer'): void {
+    this.service?.runCallback(what, callback);
+  }
+}
+
+function originOf(node: PluginEnvironment, plugin: Plugin, isReleased: () => boolean): Origin {
+  return {
+    name: `plugin ${describePlugin(plugin)}`,
+    fail: (what, error) => {
+      if (isReleased()) return false;
+      node.onUncaught({ service: plugin.service.name, what, message: messageOf(error), stack: traceOf(error) });
+      return true;
+    },
+  };
+}
+
+/** For a dry run of engine creation: timers never fire, and the disk is out of reach. */
+export function dryRunOf(node: PluginEnvironment): PluginEnvironment {
+  const idle: Timer = { running: false, start: () => undefined, stop: () => undefined };
+  const clock = { now: () => node.clock.now(), timer: () => idle };
+  const capabilities = {
+    ...node.capabilities,
+    disk: () => IDLE_DISK,
+    snapshotDisk: () => undefined,
+    recordDisk: () => IDLE_DISK,
+    replicaObserver: () => undefined,
+  };
+  return { ...node, clock, scheduler: new TurnScheduler(clock), capabilities, entropy: { below: () => 0 } };
+}
+
+/** Binds a plugin's capabilities in the node's container, for the plugins that require them. */
+export function publish(node: Container, { capabilities }: PluginInstance): void {
+  for (const [name, value] of capabilities) node.bind(capability(name)).toConstantValue(value);
+}
+
+/** Undoes `publish`. */
+export function withdraw(node: Container, { capabilities }: PluginInstance): void {
+  for (const name of capabilities.keys()) if (node.isBound(capability(name))) node.unbind(capability(name));
+}
+
+export function describePlugin(plugin: Plugin): string {
+  return `${plugin.name} ${plugin.version}`;
+}
+
+function capabilitiesOf(container: Container, plugin: Plugin, engine: ServiceEngine): Map<string, unknown> {
+  const found = new Map<string, unknown>([[plugin.service.name, engine]]);
+  for (const name of plugin.provides ?? []) {
+    if (!container.isCurrentBound(capability(name))) {
+      throw new PluginError(
+        'PLUGIN_CREATE_FAILED',
+        `plugin ${describePlugin(plugin)} provides "${name}" by its manifest, but its module does not bind ` +
+          `capability('${name}'): bind it, or remove it from provides.`,
+      );
+    }
+    found.set(name, container.get(capability(name)));
+  }
+  return found;
+}
+
+/** A plugin's own keys of the node's store: `NAME.KEY`, so that two plugins never share one. */
+function scopedStore(store: Store, name: string): Store {
+  return {
+    load: (key) => store.load(`${name}.${key}`),
+    save: (key, bytes) => store.save(`${name}.${key}`, toBytes(bytes, 'a stored value')),
+    kept: (key) => store.kept?.(`${name}.${key}`) ?? 'yes',
+  };
+}
+
+function clusterOf(environment: PluginEnvironment, user: CapabilityUser, followed: Authority | undefined): ClusterView {
+  const { container: node, rules, authority, capabilities } = environment;
+  const service = capability<{ onReport?(listener: () => void): (() => void) | undefined }>('quorum');
+  const maintenance = capability<{ [STOP_PEERS]?: StopPeers }>('maintenance');
+  return {
+    rules,
+    absent: authority.absences,
+    leaseChanged: () => authority.changed(),
+    runningMembers: () => (node.isBound(maintenance) ? node.get(maintenance)[STOP_PEERS]?.running : undefined),
+    peerStates: capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
+    label: capabilities?.['clusterLabel']?.(user) as ClusterView['label'],
+    followQuorum: (listener) => {
+      followed?.follow(listener);
+      const end = node.isBound(service) && node.get(service).onReport?.(() => user.run('a change of quorum', listener));
+      if (typeof end === 'function') user.onEnd(end);
+    },
+  };
+}

@@ -1,7 +1,0 @@
-export { RINGS_SERVICE } from '../../protocol/control.js';
-
-/** Request ids; a response has the id of its request. */
-export const RingsRequest = {
-  /** RingsView of control.proto. */
-  STATUS: 0,
-} as const;

@@ -1,0 +1,72 @@
+import type { DefinedEngine } from '../../features/coordination/defined/engine.js';
+import { outlineOf } from '../../features/coordination/defined/outline.js';
+import type { DeploymentActions } from '../../features/coordination/deployment/contract.js';
+import type { DeploymentEngine } from '../../features/coordination/deployment/engine.js';
+import { deploymentPlugin } from '../../features/coordination/deployment/plugin.js';
+import type { Plugin, PluginContext } from '../../host/contract/plugin.js';
+import { DEPLOYMENTS } from '../../client/protocol/deployment.js';
+import { DEFINITION } from '../../client/protocol/sessions.js';
+import type { SimulatedCluster } from './cluster.js';
+import type { ServiceCode } from './service-code.js';
+
+const IMPORT_MS = 100;
+/** A daemon draws its ids at random, so the numbers just above one are free for the cluster to use. */
+const ID_STEP = 1000;
+
+/** The deployment service of a daemon, on simulated nodes. They store only the hash of a bundle, whose code is imported already. */
+export class SimulatedDeployments {
+  private readonly codes = new Map<string, ServiceCode>();
+  /** By node: ends the deployment that it leads. */
+  private readonly running = new Map<number, (error: Error) => void>();
+  private lastId = 0;
+
+  /** @param loaded gets the engine of each defined service, perhaps more than once */
+  constructor(
+    private readonly cluster: SimulatedCluster,
+    private readonly loaded: (engine: DefinedEngine) => void,
+  ) {}
+
+  /** Call it at each start of the node. */
+  pluginOf(nodeId: number): Plugin {
+    this.running.get(nodeId)?.(new Error(`node ${nodeId} has crashed`));
+    let isWatched = false;
+    const host = () => {
+      const { host } = this.cluster.node(nodeId);
+      if (isWatched) return host;
+      isWatched = true;
+      host.onServicesChanged(() => {
+        for (const { plugin, engine } of host.services) if (DEFINITION in plugin) this.loaded(engine as DefinedEngine);
+      });
+      return host;
+    };
+    const plugin = deploymentPlugin({ host, refusalOf: () => undefined });
+    // The option `capabilities` would make each step of the simulation wait for the event loop.
+    const create: Plugin['create'] = (context) =>
+      plugin.create!({ ...context, capability: <T>() => this.effectsOf(context) as T });
+    return { ...plugin, requires: [], create };
+  }
+
+  /** One `chorale service deploy` on this node. If the node crashes, it rejects at the node's next start. */
+  deploy(nodeId: number, code: ServiceCode): Promise<void> {
+    const { hash } = code;
+    this.codes.set(hash, code);
+    const outline = outlineOf(code.byNode.get(nodeId)!);
+    const id = (this.lastId += ID_STEP);
+    const bundle = { id, hash, bytes: hash.length, timeMs: 0, outline };
+    const change = { kind: 'deploy', release: bundle, chunks: [new TextEncoder().encode(hash)] } as const;
+    return new Promise((resolve, reject) => {
+      const { coordinator } = this.cluster.node(nodeId).host.service(DEPLOYMENTS)!.engine as DeploymentEngine;
+      this.running.set(nodeId, reject);
+      const end = (outcome: object): void => (outcome instanceof Error ? reject(outcome) : resolve());
+      coordinator.submit(id, change, { waiting: '', end });
+    });
+  }
+
+  private effectsOf({ nodeId, clock }: PluginContext): DeploymentActions {
+    return {
+      codeOf: ({ hash }) => ({ ...this.codes.get(hash)!.byNode.get(nodeId)!, source: hash }),
+      tryImport: (_bundle, _chunks, done) => clock.timer(() => done()).start(IMPORT_MS),
+      deleteState: (_service, done) => clock.timer(() => done('a workload cannot remove a service')).start(0),
+    };
+  }
+}

@@ -1,0 +1,45 @@
+import { concat } from '../../../base/bytes.js';
+import { FragmentType } from '../protocol.js';
+
+/** A message fragment; the receiver owns `data`. */
+export interface Fragment {
+  readonly nodeId: number;
+  readonly pid: number;
+  readonly type: number;
+  /** The length of the whole message. */
+  readonly messageLength: number;
+  readonly data: Uint8Array;
+}
+
+interface Unfinished {
+  readonly messageLength: number;
+  readonly parts: Uint8Array[];
+  length: number;
+}
+
+/** Reassembles fragmented messages, at most one for each process at a time. */
+export class Reassembly {
+  private readonly unfinished = new Map<string, Unfinished>();
+
+  /** Returns the whole message after its last fragment. An inconsistent fragment discards the sender's partial message. */
+  add({ nodeId, pid, type, messageLength, data }: Fragment): Uint8Array | undefined {
+    const key = `${nodeId} ${pid}`;
+    if (type === FragmentType.FIRST) this.unfinished.set(key, { messageLength, parts: [], length: 0 });
+    const message = this.unfinished.get(key);
+    if (!message) return undefined;
+    message.length += data.length;
+    if (message.messageLength !== messageLength || message.length > messageLength) {
+      this.unfinished.delete(key);
+      return undefined;
+    }
+    message.parts.push(data);
+    if (type !== FragmentType.LAST) return undefined;
+    this.unfinished.delete(key);
+    return message.length === messageLength ? concat(message.parts) : undefined;
+  }
+
+  /** Discards the partial message of a process that has left. */
+  drop(nodeId: number, pid: number): void {
+    this.unfinished.delete(`${nodeId} ${pid}`);
+  }
+}

@@ -1,8 +1,0 @@
-import { clmRows } from './rows.js';
-import { ConformanceTable } from '../rows.js';
-
-describe('CLM B.01.01', () => {
-  const table = new ConformanceTable('clm');
-  clmRows(table);
-  table.complete();
-});

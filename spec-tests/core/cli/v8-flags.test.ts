@@ -1,0 +1,31 @@
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { execFileSync } from '../../support/commands.js';
+import { programFile } from '../../support/program-file.js';
+
+const NEW_SPACE = fileURLToPath(new URL('new-space.ts', import.meta.url));
+const MIB = 1024 * 1024;
+
+interface Sizes {
+  readonly started: number;
+  readonly duringThreadStart: number;
+  readonly afterThread: number;
+}
+
+describe("V8's memory for a daemon's new objects", function () {
+  this.timeout(20_000);
+
+  const sizes = (...options: readonly string[]): Sizes => {
+    const node = ['--expose-gc', ...options, ...programFile(NEW_SPACE)];
+    const env = { ...process.env, NODE_OPTIONS: '' };
+    return JSON.parse(execFileSync(process.execPath, node, { encoding: 'utf8', env })) as Sizes;
+  };
+
+  it('grows to 4 MiB while a daemon starts, and stays so during and after the start of a thread', () => {
+    expect(sizes()).to.deep.equal({ started: 4 * MIB, duringThreadStart: 4 * MIB, afterThread: 4 * MIB });
+  });
+
+  it('stays below that where less is asked for', () => {
+    expect(sizes('--max-semi-space-size=1').started).to.be.lessThan(4 * MIB);
+  });
+});

@@ -1,0 +1,38 @@
+import { pathToFileURL } from 'node:url';
+import { SimulatedCluster } from '../../../../core/sdk/testing/cluster.js';
+import { withCoreServices } from '../../../../core/sdk/testing/core-services.js';
+import { Random } from '../../../../core/sdk/testing/random.js';
+import { SimNode } from '../../../../core/sdk/testing/sim-node.js';
+import { releasedDaemon } from '../../../system/released/builds.js';
+
+export const NODES = [1, 2, 3];
+export const TODAY = { SimNode, withCoreServices };
+export type Code = typeof TODAY;
+
+/** A cluster whose nodes run different releases. */
+export class MixedCluster extends SimulatedCluster {
+  private readonly random = new Random(1, 'installations');
+
+  /** The node must be down. It keeps its disk. */
+  install(nodeId: number, code: Code): void {
+    const previous = this.simulated(nodeId);
+    const node = new code.SimNode(previous.position, {
+      ...previous.dependencies,
+      random: this.random.split(`node ${nodeId} at ${this.now}`),
+      plugins: () => code.withCoreServices([], nodeId, NODES).map((plugin) => ({ plugin })),
+    });
+    previous.dispose();
+    this.nodes.set(nodeId, Object.assign(node, { disk: previous.disk }));
+  }
+}
+
+export async function codeOf(commit: string): Promise<Code> {
+  const daemon = pathToFileURL(releasedDaemon(commit));
+  const load = (name: string): Promise<object> => import(new URL(`../sim/${name}.js`, daemon).href);
+  const modules = { ...(await load('sim-node')), ...(await load('core-services')) } as Code;
+  // Its simulator has the core services only on request.
+  return {
+    ...modules,
+    withCoreServices: (...given) => Reflect.apply(modules.withCoreServices, null, [...given, true]),
+  };
+}

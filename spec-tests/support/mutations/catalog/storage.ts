@@ -1,0 +1,68 @@
+import type { Mutation } from '../mutation.js';
+
+/** Bugs in the log (core/replication/storage/README.md). */
+export const storageMutations: readonly Mutation[] = [
+  {
+    id: 'storage-takes-a-torn-tail-for-damage',
+    breaks: 'a torn tail is dropped, so a power loss of all nodes needs no operator',
+    file: 'core/replication/storage/recovery.ts',
+    find: 'this.end > 0 && isTornTail(contents, id.file, this.end)',
+    replace: 'this.end > 0 && contents.subarray(this.end).every((byte) => byte === 0)',
+    properties: ['durable: the service recovers'],
+    runs: 'durable',
+  },
+  {
+    id: 'storage-takes-a-failed-listing-for-no-files',
+    breaks: 'nothing is written before the directory has been listed',
+    file: 'core/replication/storage/retrying-reader.ts',
+    find: 'error === undefined || isDamage',
+    replace: "error === undefined || isDamage || request.op === 'list'",
+    properties: ['durable:'],
+    runs: 'durable',
+  },
+  {
+    id: 'storage-takes-a-failed-read-for-damage',
+    breaks: 'a read error that passes needs no operator',
+    file: 'core/replication/storage/retrying-reader.ts',
+    find: 'mediumErrors >= MEDIUM_ATTEMPTS',
+    replace: 'true',
+    properties: ['durable: the service recovers'],
+    runs: 'durable',
+  },
+  {
+    id: 'storage-trusts-the-page-cache',
+    breaks: 'a start stores the block whose write failed in the previous process',
+    file: 'core/replication/storage/segment-writer.ts',
+    find: 'if (offset > 0 && (yield',
+    replace: 'if (offset < 0 && (yield',
+    properties: ['durable:'],
+    runs: 'durable',
+  },
+  {
+    id: 'storage-admits-every-addition',
+    breaks: 'additions are refused while deletions still fit',
+    file: 'core/replication/sessions/admission.ts',
+    find: 'if (growth > Math.max(this.room, 0)) return REFUSED;',
+    replace: '',
+    properties: ['storage: a full disk can be emptied'],
+    runs: 'fulldisk',
+  },
+  {
+    id: 'storage-compacts-too-late',
+    breaks: 'a small disk is compacted while a snapshot fits',
+    file: 'core/replication/storage/disk-space.ts',
+    find: 'this.capacity / 10',
+    replace: 'this.capacity',
+    properties: ['storage: a full disk can be emptied'],
+    runs: 'fulldisk',
+  },
+  {
+    id: 'storage-keeps-the-whole-history',
+    breaks: 'deleted values do not keep a small disk full',
+    file: 'core/features/coordination/engine/map/part.ts',
+    find: 'state.snapshot(spareBytes)',
+    replace: 'state.snapshot()',
+    properties: ['storage: a full disk can be emptied'],
+    runs: 'fulldisk',
+  },
+];

@@ -1,0 +1,51 @@
+import { cpSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { Project } from '../install/project.js';
+import { execFileSync } from '../../support/commands.js';
+import { SUPPORTED_RELEASES } from './releases.js';
+
+const CHECKOUT = resolve(import.meta.dirname, '../../..');
+const SEED_SUPPORT = 'spec-tests/support/effort.ts';
+const OUTSIDE_IMPORT = /from '\.\.\/\.\.\/(?!spec-tests\/support\/effort\.js)|'\.\.\/\.\.'/;
+const COMPILER_OPTIONS = {
+  target: 'es2022',
+  lib: ['es2023', 'esnext.disposable'],
+  module: 'nodenext',
+  types: ['node', 'mocha'],
+  strict: true,
+  exactOptionalPropertyTypes: true,
+  noImplicitOverride: true,
+  experimentalDecorators: true,
+  skipLibCheck: true,
+};
+
+/** A project with today's package, and a folder with the unchanged `examples` of each supported release. */
+export class ReleasedPrograms extends Project {
+  async compile(): Promise<void> {
+    this.link('@types', 'chai', 'commander', 'fast-check', 'inversify', 'mocha', 'protobufjs');
+    for (const { commit } of SUPPORTED_RELEASES) {
+      const options = { cwd: CHECKOUT, maxBuffer: Infinity };
+      const input = execFileSync('git', ['archive', `--prefix=${commit}/`, commit, 'examples'], options);
+      execFileSync('tar', ['-xC', this.folder], { input });
+      cpSync(join(CHECKOUT, SEED_SUPPORT), join(this.folder, commit, SEED_SUPPORT));
+      // These use the release's other test support or its daemon's sources, which are not part of its package.
+      for (const test of this.filesOf(commit, '.test.ts'))
+        if (OUTSIDE_IMPORT.test(readFileSync(test, 'utf8'))) rmSync(test);
+    }
+    const protos = SUPPORTED_RELEASES.flatMap(({ commit }) => this.filesOf(commit, '.proto'));
+    await this.output('chorale', 'proto', ...protos.filter((file) => !existsSync(`${file}.ts`)));
+    this.write('tsconfig.json', JSON.stringify({ compilerOptions: COMPILER_OPTIONS }));
+    await this.output('tsc');
+  }
+
+  private filesOf(commit: string, ending: string): string[] {
+    const files = readdirSync(join(this.folder, commit), { recursive: true, encoding: 'utf8' });
+    return files.filter((file) => file.endsWith(ending)).map((file) => join(this.folder, commit, file));
+  }
+
+  /** Runs the examples' own tests, on simulated clusters. */
+  test(ending: string, ...options: string[]): Promise<string> {
+    const files = SUPPORTED_RELEASES.flatMap(({ commit }) => this.filesOf(commit, ending));
+    return this.output('node', 'node_modules/mocha/bin/mocha.js', '--timeout=0', '--fail-zero', ...options, ...files);
+  }
+}
