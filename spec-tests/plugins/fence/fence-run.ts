@@ -1,6 +1,7 @@
 import type { SimulatedCluster } from '../../../core/sdk/testing/cluster.js';
 import { Random } from '../../../core/sdk/testing/random.js';
 import { FenceCluster, device, methods, type AgentBehaviour, type AgentRun } from './cluster.js';
+import { providerOf } from './watchdog-cluster.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../system/sim/cluster-run.js';
 
 const EVIDENCE = 'fence: only an agent or an operator makes a node fenced';
@@ -60,7 +61,11 @@ class FenceRun extends ClusterRun {
       methods([device('backup', { port: `${90 + id}` })], [device('power', { port: `${id}` })]),
     ];
     const fence = this.usesFabric ? fabric : seed % 10 === 1 && nodes > 2 ? wrongPlug : undefined;
-    this.world = new FenceCluster({ ...options, ...(fence && { fence }) });
+    this.world = new FenceCluster({
+      ...options,
+      ...(fence && { fence }),
+      ...(nodes === 2 && providerOf(2, { two_node: 1 })),
+    });
     this.cluster = this.world.cluster;
     this.nodeIds = this.world.ids;
     this.world.behaviour = (run) => this.agentStarted(run);

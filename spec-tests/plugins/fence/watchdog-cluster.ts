@@ -121,7 +121,7 @@ export class WatchdogCluster extends FenceCluster {
   }
 }
 
-function providerOf(size: number, rule: QuorumKeys | 'disk'): FenceClusterOptions {
+export function providerOf(size: number, rule: QuorumKeys | 'disk'): FenceClusterOptions {
   const nodes = Array.from({ length: size }, (_, at) => at + 1);
   if (rule !== 'disk') return { plugins: (node) => votequorumPlugins(node, rule, new Map(nodes.map((id) => [id, 1]))) };
   const listed = nodes.map((node) => ['clusternode', { name: `n${node}`, nodeid: `${node}` }, []]);
