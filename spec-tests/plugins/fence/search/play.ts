@@ -77,10 +77,15 @@ export async function play(setting: Setting, stepsOf: (world: World) => Iterable
   return { history: { setting, steps }, violation: checker.violation, owner };
 }
 
-/** Under the other rules, a single node can keep or regain quorum, and then fences the others. */
+/**
+ * Under the other rules, a single node can keep or regain quorum, and then fences the others. A node with a fabric device has no
+ * `quorum_loss_delay`, because it must give up its addresses.
+ */
 function toleratesOutage({ setting, hosts }: World): boolean {
   const isSound = (host: Host): boolean => host.takesCommands && !repairOf(host);
-  return setting.manager === 'amf' && setting.rule === 'majority' && hosts.every(isSound);
+  return (
+    setting.manager === 'amf' && setting.rule === 'majority' && setting.method !== 'fabric' && hosts.every(isSound)
+  );
 }
 
 /** Looks for the work with all faults in place, then with the network and the devices healed, and then with all hosts. */

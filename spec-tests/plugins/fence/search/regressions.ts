@@ -130,7 +130,7 @@ export const REGRESSIONS: readonly Regression[] = [
     history: 'majority 3 off amf 20 1: stop 3 settle, jam 1 5, kill 1 5, start 1 settle',
     owner: 1,
   },
-  ...['majority 3 off', 'majority 3 fabric', 'majority 3 watchdog', 'majority 5 reboot'].map((cluster) => ({
+  ...['majority 3 off', 'majority 3 watchdog', 'majority 5 reboot'].map((cluster) => ({
     name: `an application outlasts the restart of a switch: ${cluster}`,
     history: `${cluster} amf 20 1 leases: outage 1 settle, outage 2 settle`,
   })),
