@@ -12,7 +12,7 @@ export function lastServed(hellos: Hellos): ServedRing | undefined {
 }
 
 /** The fields that order the rings. */
-type RingOrder = Pick<ServedRing, 'seq' | 'beganAt' | 'lossAcceptedAt'>;
+type RingOrder = Pick<ServedRing, 'seq' | 'runs' | 'beganAt' | 'lossAcceptedAt'>;
 
 /** Positive if the first ring has served later. No ring is the earliest. */
 export function compareRings(one: RingOrder | undefined, other: RingOrder | undefined): number {
@@ -28,12 +28,13 @@ function givesUp(one: RingOrder | undefined, other: RingOrder | undefined): bool
   return (one.lossAcceptedAt ?? 0) > Math.max(other.beganAt, other.lossAcceptedAt ?? 0);
 }
 
+/** The two sides of a split usually get the same number, and begin at the same time. */
 function isSameRing(one: RingOrder, other: RingOrder): boolean {
-  return one.seq === other.seq && one.beganAt === other.beganAt;
+  return one.seq === other.seq && String(one.runs) === String(other.runs);
 }
 
 /** The place in the order of the ring with these members, before it serves. */
-export function orderOf(seq: number, hellos: Hellos): RingOrder {
+export function orderOf(seq: number, hellos: Hellos): Omit<RingOrder, 'runs'> {
   const all = [...hellos.values()];
   const rings = all.flatMap(({ history }) => [history?.witnessed, history?.served]);
   const lossAcceptedAt = Math.max(0, ...rings.map((ring) => ring?.lossAcceptedAt ?? 0));

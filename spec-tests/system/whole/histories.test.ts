@@ -5,6 +5,8 @@ import { replay } from '../../plugins/fence/search/play.js';
 
 /** Histories in which the search has found a violation. */
 const HISTORIES = {
+  'a node that was given up returns with a snapshot of a ring that has the number and the time of the other half':
+    'no_provider 2 none amf 5000 6636 whole file=openais: stop 1 86, split 1 301',
   'a node names a holder of resources from its disk, which has joined by the time that the message arrives':
     'majority 3 none amf 20 163 whole file=pcs: push 1 2, deploy 3 451, stop 3 152, push 3 281, start 3 4, add 1 59, deploy 3 40, ' +
     'cut 1 45, heal 1 1183, push 1 243, stop 2 12, push 3 10000, cut 3 1753, start 2 10000, stop 1 10000, push 1 4, kill 2 10000, ' +
