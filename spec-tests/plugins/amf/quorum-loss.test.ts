@@ -96,7 +96,7 @@ describe('AMF: a fenced application at a loss of quorum', () => {
   });
 
   for (const [how, daemon, left] of [
-    ['is killed at once on a node with a fabric device', {}, []],
+    ['stops at once on a node with a fabric device', {}, []],
     ['gets a written delay with a fabric device too', { quorum_loss_delay: '10' }, ['db', 'disk', 'web']],
   ] as const) {
     it(how, async () => {

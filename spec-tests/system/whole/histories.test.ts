@@ -5,6 +5,8 @@ import { replay } from '../../plugins/fence/search/play.js';
 
 /** Histories in which the search has found a violation. */
 const HISTORIES = {
+  'a node with a fabric device is briefly silent while it starts an application':
+    'majority 3 fabric amf 20 6853 leases whole file=init alone: reload 2 117, add 2 182, cut 1 648, heal 1 1500',
   'a node that was given up returns with a snapshot of a ring that has the number and the time of the other half':
     'no_provider 2 none amf 5000 6636 whole file=openais: stop 1 86, split 1 301',
   'a node names a holder of resources from its disk, which has joined by the time that the message arrives':

@@ -281,7 +281,9 @@ class WholeHost extends Host {
       clients.effects.noteFaults();
       if (!node.authority.mayDecide) return;
       this.hasGoneOnAlone = node.members.length === 1;
-      this.knowsPeerIsOff = this.world.hosts.some(({ id }) => node.authority.isFenced(id));
+      // The proof outlasts a restart, although the new daemon does not list it.
+      this.knowsPeerIsOff ||= this.world.hosts.some(({ id }) => node.authority.isFenced(id));
+      this.knowsPeerIsOff &&= this.hasGoneOnAlone;
     });
     void clients.begin(this, ended);
     if (this.mayBeginCluster) this.watchJoining(daemon);
