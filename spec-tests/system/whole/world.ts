@@ -72,6 +72,11 @@ export class WholeWorld extends World<WholeHost> {
   constructor(setting: Setting, cluster: MachineCluster & QuickCluster, log: Log | undefined) {
     super(setting, cluster, log, (world, id) => new WholeHost(world as WholeWorld, id));
     this.operator = operatorOf(setting, cluster);
+    const timer = this.clock.timer(() => {
+      timer.start(POLL_MS);
+      for (const host of this.hosts) host.noteLoneService();
+    });
+    if (setting.size === 2) timer.start(POLL_MS);
   }
 
   override setUp(): Promise<void> {
@@ -208,7 +213,7 @@ export class WholeWorld extends World<WholeHost> {
 /** A host whose daemon boots from its file, and runs installed agents through the process helper. */
 class WholeHost extends Host {
   process: SimDaemon | undefined;
-  /** It has last had authority on a ring of its own. */
+  /** It has last served on a ring of its own. */
   hasGoneOnAlone = false;
   /** It then had a proof that the other half of its pair had stopped, so it can also start alone. */
   knowsPeerIsOff = false;
@@ -225,6 +230,13 @@ class WholeHost extends Host {
     this.machine.install(RESOURCE, (agent) => this.resource.serve(agent));
     this.machine.install(SECOND, (agent) => this.serveSecond(agent));
     this.machine.install(PROGRAM, () => this.checkProgram());
+  }
+
+  /** Each durable service has its own epochs, so one may have a proof that the node's authority lacks. */
+  noteLoneService(): void {
+    const node = this.daemon?.node;
+    if (this.hasGoneOnAlone || node?.members.length !== 1) return;
+    this.hasGoneOnAlone = node.host.services.some(({ durability }) => durability?.status.state === 'serving');
   }
 
   /** A graceful stop ends with this call too, after the process has left by itself. */
