@@ -78,14 +78,13 @@ export async function play(setting: Setting, stepsOf: (world: World) => Iterable
 }
 
 /**
- * Under the other rules, a single node can keep or regain quorum, and then fences the others. A node with a fabric device has no
- * `quorum_loss_delay`, because it must give up its addresses.
+ * Under the other rules, a single node can keep or regain quorum, and then fences the others. Only a node whose power can be cut
+ * has a `quorum_loss_delay`.
  */
 function toleratesOutage({ setting, hosts }: World): boolean {
   const isSound = (host: Host): boolean => host.takesCommands && !repairOf(host);
-  return (
-    setting.manager === 'amf' && setting.rule === 'majority' && setting.method !== 'fabric' && hosts.every(isSound)
-  );
+  const hasDelay = setting.method !== 'fabric' && setting.method !== 'none';
+  return setting.manager === 'amf' && setting.rule === 'majority' && hasDelay && hosts.every(isSound);
 }
 
 /** Looks for the work with all faults in place, then with the network and the devices healed, and then with all hosts. */
