@@ -170,6 +170,10 @@ export class WholeWorld extends World<WholeHost> {
     this.host(id).machine.after(LOADING_MS, accept);
   }
 
+  override hasOnlyNewDisks(ring: readonly Host[]): boolean {
+    return ring.every(({ hasNewDisk }) => hasNewDisk);
+  }
+
   override isWaived(property: string): boolean {
     return this.hasAcceptedLoss && NEED_ALL_CHANGES.includes(property);
   }

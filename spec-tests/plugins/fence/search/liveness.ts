@@ -57,10 +57,7 @@ export async function recover(world: World, checker: Checker): Promise<void> {
   const end = world.now + RETURN_MS;
   for (let wholeMs = 0; wholeMs < IDLE_MS && checker.violation === undefined;) {
     if (world.now >= end) return checker.violate(Property.RECOVERS, world.describe());
-    for (const host of world.hosts) {
-      const action = repairOf(host);
-      if (action !== undefined) perform(world, action, host);
-    }
+    repairAll(world);
     await world.cluster.run(POLL_MS);
     const isReady = (host: Host): boolean =>
       host.takesCommands && host.isQuorate && host.isPortOpen && host.daemon!.mayStartWork;
@@ -68,13 +65,23 @@ export async function recover(world: World, checker: Checker): Promise<void> {
   }
 }
 
+function repairAll(world: World): void {
+  for (const host of world.hosts) {
+    const action = repairOf(host);
+    if (action !== undefined) perform(world, action, host);
+  }
+}
+
 function followStatus(world: World): void {
   const { hosts, setting } = world;
+  if (hosts.some((host) => host.isQuorate && world.hasOnlyNewDisks?.(host.ring))) return repairAll(world);
   if (setting.method === 'none') for (const host of hosts) perform(world, 'ack', host);
   for (const host of hosts) if (host.takesCommands && host.isQuorate) world.acceptLosses?.(host);
 }
 
-function acceptLosses({ setting, hosts }: World, { daemon, ring }: Host): void {
+function acceptLosses(world: World, { daemon, ring }: Host): void {
+  const { setting, hosts } = world;
+  if (world.hasOnlyNewDisks?.(ring)) return;
   daemon!.acceptLoss();
   // With a quorum device, the absent node may have changed the stored applications alone. A majority has the latest ones, unless one
   // of its disks is new.
