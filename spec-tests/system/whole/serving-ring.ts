@@ -38,6 +38,9 @@ export class ServingRing {
     const isDisturbed = ({ hasLink, isImpaired, isHung, daemon }: Host): boolean =>
       !hasLink || isImpaired || isHung || (daemon !== undefined && !this.witnesses.has(daemon));
     if (this.world.hosts.some(isDisturbed)) this.disturbed();
+    // The device may vote for the other half while it cannot reach this one, which keeps its quorum for a while.
+    for (const { daemon, isCut, isBlind } of this.world.setting.rule === 'ffsplit' ? this.world.hosts : [])
+      if (daemon !== undefined && (isCut || isBlind)) this.outvoted.add(daemon);
   }
 
   private mustServe(ring: readonly Host[]): boolean {
