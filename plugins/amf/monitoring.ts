@@ -2,15 +2,20 @@ import {
   moduleFile,
   withWarnings,
   type HttpOperation,
+  type OperationContext,
   type PluginMetric,
   type PluginMonitoring,
 } from 'chorale/sdk/engine';
-import { B_01_01 } from 'chorale/sdk/library';
+import { B_01_01, SaError } from 'chorale/sdk/library';
 import { AmfLibrary } from './client.js';
 import type { AmfEngine } from './engine.js';
 import type { ApplicationHealth } from './health.js';
 import { AdminOperation } from './states.js';
 import { conditionsOf } from './warnings.js';
+
+const RETRY_MS = 100;
+/** With the wait for the disks, this stays below the HTTP server's limit for an operation. */
+const PATIENCE_MS = 10_000;
 
 /** AMF's part of the status, the metrics and the web page. */
 export const monitoring: PluginMonitoring<AmfEngine> = {
@@ -59,13 +64,30 @@ function metric(
   };
 }
 
+/** AMF answers ERR_TRY_AGAIN while an SG is busy, as with the probes after a load. Like the commands, the operation waits for that. */
 function administer(operation: AdminOperation): HttpOperation {
   return async ({ name }, context) => {
-    const amf = await new AmfLibrary(context).initialize({}, B_01_01);
-    try {
-      await amf.administer(operation, name);
-    } finally {
-      await amf.finalize();
+    const { clock } = context;
+    for (
+      const deadline = clock.now() + PATIENCE_MS;
+      ;
+      await new Promise<void>((go) => clock.timer(go).start(RETRY_MS))
+    ) {
+      try {
+        return await administerOnce(operation, name, context);
+      } catch (error) {
+        const isTemporary = error instanceof SaError && error.spec === 'SA_AIS_ERR_TRY_AGAIN';
+        if (!isTemporary || clock.now() > deadline) throw error;
+      }
     }
   };
+}
+
+async function administerOnce(operation: AdminOperation, name: string, context: OperationContext): Promise<void> {
+  const amf = await new AmfLibrary(context).initialize({}, B_01_01);
+  try {
+    await amf.administer(operation, name);
+  } finally {
+    await amf.finalize();
+  }
 }

@@ -77,7 +77,8 @@ describe('cli: system.http', function () {
       409,
       '"EXPLODE" is not an operation: give UNLOCK, LOCK, LOCK_INSTANTIATION, UNLOCK_INSTANTIATION, SHUTDOWN, RESTART, SI_SWAP, SG_ADJUST, REPAIRED\n',
     ]);
-    expect((await post('LOCK')).status).to.equal(202);
+    const lock = await post('LOCK');
+    expect(lock.status, await lock.text()).to.equal(202);
     await daemon!.log.find(/AMF: LOCK of safSu=n1,safSg=shop,safApp=shop was requested over HTTP by 127\.0\.0\.1/);
     const { stdout } = await cluster.command(1, 'amf', '--json');
     const { applications } = JSON.parse(stdout) as { applications: readonly AmfApplication[] };

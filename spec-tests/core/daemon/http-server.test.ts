@@ -223,7 +223,7 @@ describe('daemon: HTTP', () => {
   it('does not blame the event loop for an operation that takes too long', async () => {
     const { port1: here } = new MessageChannel();
     const query = { service: 'counter', request: { operation: 'INCREMENT', name: 'hits' }, from: '127.0.0.1' };
-    const message = await new DaemonPort(here, 10).ask('operate', query).catch((error: Error) => error.message);
+    const message = await new DaemonPort(here, 1, 10).ask('operate', query).catch((error: Error) => error.message);
     here.close();
     expect(message).to.equal('the operation has not finished within 10 ms; it may still take effect');
   });
