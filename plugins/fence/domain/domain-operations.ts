@@ -24,7 +24,7 @@ export function serveNodes(server: OperationServer, local: LocalNode, { nodeId, 
     domain.confirm(startup, watchdogMs, cause);
     if (cause.reporter !== nodeId) return;
     if (report === undefined) local.executor.isConfirming = false;
-    else local.admission.reported(report);
+    else local.admission.recordDelivery(report);
   });
   serve(NodeOperations.begin, ({ ring, node, caseId }, domain, { reporter }, { owner, sequence }) => {
     if (ring !== domain.ring) return;

@@ -8,7 +8,7 @@ import type { Unfencing } from '../fabric/unfencing.js';
 
 export interface AdmissionDependencies extends Pick<Dependencies, 'nodeId' | 'clock' | 'quorum'> {
   readonly unfencing: Unfencing;
-  /** Startup fencing takes the node for reset, and its memory for erased, so it must have any configured watchdog. */
+  /** Startup fencing assumes that a reset has erased an absent node's memory, so a node enters only with its configured watchdog. */
   isFenceable(): boolean;
   /** See `Report`. */
   hasUnfencedWork(): boolean;
@@ -16,38 +16,67 @@ export interface AdmissionDependencies extends Pick<Dependencies, 'nodeId' | 'cl
   send(domain: Domain, report: Report): void;
 }
 
+/**
+ * A node's place in the fence domain.
+ *
+ * | from | event | to |
+ * | --- | --- | --- |
+ * | joining, waiting | `update`: the node is ready, all nodes of a quorate ring have reported, and every absent member is fenced | active |
+ * | active | `followQuorum`: quorum is lost or gained | waiting |
+ * | any | `resign`: the node leaves or is fenced, its port may be closed, or its watchdog has failed | joining |
+ */
+type Phase =
+  /** The node has not entered the domain. Others may enter without its knowledge, so it takes no work. */
+  | 'joining'
+  /**
+   * The node has entered, so nobody else can without its knowledge. But another ring may have been quorate, and absent members may
+   * still run, so it starts no work.
+   */
+  | 'waiting'
+  /** The node has entered, and has seen all absent members fenced since it last gained quorum. It may start work. */
+  | 'active';
+
 /** Decides whether this node is a member of the fence domain, and reports its list on each ring: see ../README.md. */
 export class Admission {
-  /** It has entered the domain, so nobody else can without its knowledge. */
-  isMember = false;
-  /** It is a member, and has seen all absent members fenced since it last gained quorum. */
-  allowsWork = false;
   /** See `Fencing.failures`. */
   failures = 0;
+  private phase: Phase = 'joining';
   private readonly list = new MemberList();
-  /** It has had the complete list of a quorate ring, and no other ring can have been quorate since. */
+  /**
+   * The node has had the complete list of a quorate ring, and no other ring can have been quorate since. Its list then counts in any
+   * phase, so that a ring of joining nodes does not repeat its startup fencing.
+   */
   private isUpToDate = false;
   private upToDateSince = 0;
-  /** All nodes of the last quorate ring, and of each ring since, keep member lists. */
+  /** All nodes of the last quorate ring, and of each ring since, run this service and therefore keep member lists. */
   private doAllKeepLists = false;
   private wasQuorate = false;
+  /** The nodes of the last synchronized ring, and those of them that have been in every configuration since. */
   private before: readonly number[] = [];
   private survivors: readonly number[] = [];
   /** The last report on this ring without its entries, as JSON. */
   private sent = '';
-  /** Reports of a loss of quorum that have not been delivered. The domain is outdated until then. */
+  /** The reports of a loss of quorum that the ring has yet to deliver. Until then the domain still counts this node as quorate. */
   private unreportedLosses = 0;
 
   constructor(private readonly dependencies: AdmissionDependencies) {}
 
-  /** It is a member, and no node that it has seen would take over without fencing it. */
+  get isMember(): boolean {
+    return this.phase !== 'joining';
+  }
+
+  get allowsWork(): boolean {
+    return this.phase === 'active';
+  }
+
+  /** The node is a member, and no node that it has seen would take over without fencing it. */
   get isKnownToAll(): boolean {
     return this.isMember && this.doAllKeepLists;
   }
 
-  configurationChanged({ members }: Configuration): void {
+  recordSurvivors({ members }: Configuration): void {
     this.survivors = this.survivors.filter((nodeId) => members.includes(nodeId));
-    // A manager may be synchronized before this service.
+    // A manager may be synchronized before this service, so the failure must count before `beginRing`.
     if (this.hasLostMember) this.failures++;
   }
 
@@ -65,20 +94,21 @@ export class Admission {
     this.unreportedLosses = 0;
   }
 
-  /** Call it first after every change. */
+  /** Call it before `update`, which relies on the phase and the port being those of the present quorum. */
   followQuorum(): void {
     const { quorum, unfencing } = this.dependencies;
     if (quorum.quorate === this.wasQuorate) return;
     this.wasQuorate = quorum.quorate;
-    this.isUpToDate = this.allowsWork = false;
+    this.isUpToDate = false;
+    if (this.phase === 'active') this.phase = 'waiting';
     this.failures++;
     // A gain counts like a loss: a port that was found open without quorum may have been closed just afterwards.
     unfencing.doubt('broken', false);
   }
 
-  /** Others may have entered without this node's knowledge, or may from now on. */
+  /** Ends the membership, because others may have entered without this node's knowledge, or may from now on. */
   resign(): void {
-    this.isMember = this.allowsWork = false;
+    this.phase = 'joining';
   }
 
   /** Whether every absent member is fenced. */
@@ -94,23 +124,24 @@ export class Admission {
     this.list.update(domain, this.isMember);
     if (!isCurrent) return;
     if (!this.isUpToDate) this.upToDateSince = this.dependencies.clock.now();
-    // A member's list has not grown with the ring's, so it depends on the port.
+    // A member's list takes no absent node from the ring. So it is complete only if an open port shows that nobody has fenced this node.
     this.isUpToDate ||= this.hasCompleteList(domain) && (!this.isMember || unfencing.port === 'open');
     const isReady = wantsToJoin && state === 'member' && unfencing.isDone && this.dependencies.isFenceable();
-    if (isReady && this.mayTakeOver(domain)) this.isMember = this.allowsWork = true;
+    if (isReady && this.mayTakeOver(domain)) this.phase = 'active';
     if (domain.members.some((member) => !domain.nodes.has(member))) this.doAllKeepLists = false;
     else this.doAllKeepLists ||= this.mayTakeOver(domain);
-    this.report(domain);
+    this.sendReport(domain);
   }
 
   /** This node's report has been delivered on its ring. */
-  reported({ quorate }: Report): void {
+  recordDelivery({ quorate }: Report): void {
     if (!quorate) this.unreportedLosses--;
   }
 
   /**
-   * A new startup fencing at each arrival would cut the power of the victims that are still booting. Until an agent has succeeded it
-   * costs nothing, and lets the new node tell that the absent ones have watchdogs.
+   * Whether a joining node's list outlasts the arrival of other nodes. A new startup fencing at each arrival would cut the power of the
+   * victims that are still booting. Until an agent has succeeded, a new one costs nothing, and lets the arriving node tell that the
+   * absent ones have watchdogs.
    */
   private continuesStartup(change: RingChange, nodes: Domain['nodes']): boolean {
     if (this.isMember || !this.list.hasFencedByAgent) return false;
@@ -127,7 +158,7 @@ export class Admission {
     return this.dependencies.quorum.quorate && this.unreportedLosses === 0 && domain.isComplete;
   }
 
-  private report(domain: Domain): void {
+  private sendReport(domain: Domain): void {
     const { quorum, unfencing, hasUnfencedWork, send } = this.dependencies;
     const { isMember, listState: list } = this;
     const report = {
@@ -148,7 +179,7 @@ export class Admission {
     const { quorum, unfencing } = this.dependencies;
     if (this.isUpToDate) return 'complete';
     if (!this.isMember) return 'none';
-    // A quorate ring may close the port at any time after its status.
+    // Without quorum here, another ring may be quorate, and may close the port at any time after its status.
     if (unfencing.isNeeded && !quorum.quorate) return 'unverified';
     if (unfencing.port === 'checking') return 'checking';
     return unfencing.port === 'open' ? 'complete' : 'unverified';
