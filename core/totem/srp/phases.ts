@@ -178,7 +178,7 @@ export class RingPhases {
     if (request === undefined) {
       if (!visit.hasMovedOn) visit.resend();
     } else if (request.lastSender !== ring.nodeId) this.callToken();
-    else if (visit.demand.requested(sender, request.forwardedSeq)) visit.resume();
+    else if (visit.demand.recordRequest(sender, request.forwardedSeq)) visit.resume();
     // The token was handed over, perhaps short of this requester. It passes every other member on its way back.
     else if (visit.demand.hasReleased && !visit.demand.isResting && sender !== visit.demand.lastSender)
       this.callToken();

@@ -171,7 +171,7 @@ export class TokenVisit {
     if (ring.phase === 'recovery' && this.recovery.visit(token)) this.listener.install();
     if (ring.stopped) return;
     if (hasSequencer) this.sequencer.endVisit(this.sent, now);
-    this.pass(ring.isOnDemand ? this.demand.forwards(order, this.sent, now) : passOn);
+    this.pass(ring.isOnDemand ? this.demand.finishVisit(order, this.sent, now) === 'forward' : passOn);
     this.noteWorkload();
     if (ring.phase === 'operational') this.deliver();
     // A delivered message may have stopped this node or started a new ring.
@@ -239,7 +239,8 @@ export class TokenVisit {
     if (hasSequencer) this.sequencer.beginVisit(now);
     const sent = isOperational ? this.sendAtRest() : 0;
     if (hasSequencer) this.sequencer.endVisit(sent, now);
-    const forward = demand.forwards(ring.order, sent, now, isDue || !isOperational || listener.awaitsVisit());
+    const mustLeave = isDue || !isOperational || listener.awaitsVisit();
+    const forward = demand.finishVisit(ring.order, sent, now, mustLeave) === 'forward';
     this.pass(forward);
     if (forward) listener.tokenReleased();
     else if (sent > 0 && this.sent === sent) this.holdTimer.start(ACKNOWLEDGE_MS);
@@ -327,7 +328,7 @@ export class TokenVisit {
     const { statistics } = ring;
     statistics.tokensReceived++;
     const isMeasured = statistics.lastTokenAt > 0 && (ring.isOnDemand || !ring.tokenHeld);
-    this.rotationMs = ring.isOnDemand ? this.demand.arrived(now) : isMeasured ? now - statistics.lastTokenAt : 0;
+    this.rotationMs = ring.isOnDemand ? this.demand.beginVisit(now) : isMeasured ? now - statistics.lastTokenAt : 0;
     if (isMeasured) statistics.rotationMs += ROTATION_SMOOTHING * (this.rotationMs - statistics.rotationMs);
     statistics.lastTokenAt = now;
   }
