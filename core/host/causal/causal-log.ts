@@ -2,29 +2,29 @@ import { Fifo } from '../../base/fifo.js';
 import type { CausalOrder, CopySource } from './causal-order.js';
 import { MissingEntries, type ReadRoom } from './missing-entries.js';
 import { isBeyond, isLaterFrame, type LogPosition, type Stamp } from './stamp.js';
-import type { WaitCause, WaitStart } from './waits.js';
+import type { Passage, WaitCause, WaitStart } from './waits.js';
 
 /** A durable service, as the causal order sees it. */
 export interface LogOwner {
   readonly name: string;
-  /** The ring functions of the log's own protocol. They never wait, because a held message may depend on them. */
+  /** The ring functions of the log's own protocol never wait, because a held message may depend on them. */
   readonly functions: ReadonlySet<number>;
-  /** The one among them that carries an entry. */
+  /** The function of that protocol that carries an entry. */
   readonly entryFunction: number;
-  /** `current`: it lacks at most the latest changes. `returning`: it catches up after a start or an outage. */
+  /** `current`: the copy lacks at most the latest changes. `returning`: the copy catches up after a start or an outage. */
   standing(): 'current' | 'returning' | 'unavailable';
   /**
    * `incomplete`: the copy from the disk is lost or damaged, or may lack changes that the node had applied before its start. Missing in
    * a plugin that brings the SDK of 0.7.0, whose copy counts as complete.
    */
   storedCopy?(): 'loading' | 'incomplete' | 'complete';
-  /** The last entry that it could apply without a further message. */
+  /** The last entry that the service could apply without a further message. */
   committed(): number;
   /** Whether the leader of the current epoch has sent this entry, and it has yet to arrive. */
   isInTransit(position: LogPosition): boolean;
   /** Another node has applied this entry. */
   commit(position: LogPosition): void;
-  /** `mayApply` has become true. */
+  /** Goes on with the entry that `mayApply` has refused. */
   resume(): void;
 }
 
@@ -37,31 +37,68 @@ interface RingFrame {
 /** The entries from `index` on follow a stamp. */
 interface Dependency extends RingFrame, Stamp {
   readonly index: number;
-  start?: WaitStart;
-  /** The other logs' readers wait in its place. */
-  isWaived?: boolean;
+  /**
+   * The wait for the stamp's other logs. Its limit runs from the first attempt to apply the entry. `waived`: a message that follows the
+   * entry can wait no longer, so the readers of those logs wait in the entry's place.
+   */
+  wait: 'not begun' | WaitStart | 'waived';
 }
 
-/** The part of one durable service in its node's causal order. */
+/**
+ * Whether messages and other logs wait for this log. Where they do not, they overtake it, and its readers wait instead.
+ *
+ * | from | event | to |
+ * | --- | --- | --- |
+ * | unidentified | `identify`: the service serves, or has applied a state that is in use | awaited |
+ * | awaited | `waitOrOvertake`: a wait reaches its limit | lagging |
+ * | lagging | `endLag`: the log has applied all overtaken entries, or has begun another history | awaited |
+ * | any | `close` | closed |
+ */
+type Phase =
+  /** The key is unknown or may still change, so any position that no other log claims may be this log's. */
+  | 'unidentified'
+  /** The log recognizes its positions. While its service is `current`, whatever follows one of them waits for it. */
+  | 'awaited'
+  /** A wait has reached its limit. Each further wait would probably do the same, and one slow service must not stop the others. */
+  | 'lagging'
+  /** The service has ended. Its engine may still call, but the log takes no further part in the order. */
+  | 'closed';
+
+/**
+ * Whether this log waits for messages or other logs. That is independent of its `Phase`.
+ *
+ * | from | event | to |
+ * | --- | --- | --- |
+ * | flowing | `mayApply`: this node has not reached the stamp of the next entry | blocked |
+ * | blocked | `resumeEntries` or `mayApply`: the node has reached that stamp, or the wait is over | flowing |
+ */
+type Flow =
+  /** The service applies entries as they are committed. */
+  | 'flowing'
+  /** The service has stopped before an entry, and goes on only when this log calls its `resume`. */
+  | 'blocked';
+
+/**
+ * The part of one durable service in its node's causal order. A plugin may bring its own copy of the SDK, so the members that
+ * core/replication calls keep their names from release to release.
+ */
 export class CausalLog {
   /** Differs between services and between histories, whose positions cannot be compared. */
   key: number | undefined;
+  private phase: Phase = 'unidentified';
+  private flow: Flow = 'flowing';
   /** The last entry that clients may have seen, and the last that has had all its effects. */
   private visible: LogPosition | undefined;
   private completed: LogPosition | undefined;
   private readonly dependencies = new Fifo<Dependency>();
   private lastFollowed: Stamp | undefined;
-  private isBlocked = false;
   /** The service's own messages that it is still passing to its clients. */
   private readonly unfinished = new Set<RingFrame>();
   private readonly missing: MissingEntries;
-  /** A wait for this log has reached its limit, so only its readers wait for it until it has the overtaken entries. */
-  private isLagging = false;
   /** The overtaken positions that belong to none of this node's logs. One may be this log's, once it knows its history. */
   private readonly unclaimed = new Map<number, LogPosition>();
   private cached: Stamp | undefined;
   private cachedChanges = 0;
-  private isClosed = false;
 
   /**
    * @param run calls the service under its error isolation
@@ -110,11 +147,11 @@ export class CausalLog {
 
   availabilityChanged(): void {
     const standing = this.owner.standing();
-    if (standing === 'unavailable') this.missing.becameUnavailable();
-    if (standing === 'current') this.claim();
+    if (standing === 'unavailable') this.missing.dropAdopted();
+    if (standing === 'current') this.identify();
     if (!this.isStarting || standing === 'returning') return;
-    // A stale read must work without quorum, if the disk has all that it can show.
-    if (standing === 'current' || (this.owner.storedCopy?.() ?? 'complete') === 'complete') this.missing.started();
+    // A stale read must work without quorum. A complete copy on the disk has all that this node showed before its start.
+    if (standing === 'current' || (this.owner.storedCopy?.() ?? 'complete') === 'complete') this.missing.endStart();
   }
 
   /** Returns a function that has `attempt` repeated until it returns true. */
@@ -127,13 +164,13 @@ export class CausalLog {
     return () => this.order.waits.add(guarded);
   }
 
-  /** The entry at `index` follows a stamp, by default all that the ring has delivered. */
+  /** Makes the entry at `index` wait for a stamp, by default all that the ring has delivered. */
   follow(index: number, stamp?: Stamp, ring = this.order.rings): void {
     const { order, lastFollowed } = this;
     const frame = stamp?.frame ?? order.frame;
     const logs = stamp?.logs ?? order.ordered;
     if (lastFollowed?.frame === frame && lastFollowed.logs === logs) return;
-    const dependency = { index, ring, frame, logs };
+    const dependency: Dependency = { index, ring, frame, logs, wait: 'not begun' };
     this.lastFollowed = dependency;
     this.dependencies.push(dependency);
   }
@@ -148,41 +185,44 @@ export class CausalLog {
       this.missing.adopt(last);
   }
 
-  /** If not, the owner's `resume` follows. */
+  /** Drops the stamps that this node has reached. If one before the entry remains, blocks the log, and calls `resume` later. */
   mayApply(index: number): boolean {
     const { dependencies } = this;
     while ((dependencies.at(0)?.index ?? Infinity) <= index) {
-      if (!this.isMet(dependencies.at(0)!)) {
-        this.isBlocked = true;
+      if (!this.tryToPass(dependencies.at(0)!)) {
+        this.flow = 'blocked';
         this.order.waits.add(this.resumeEntries);
         return false;
       }
       dependencies.shift();
     }
-    this.isBlocked = false;
+    this.flow = 'flowing';
     return true;
   }
 
-  /** The handler of an entry is about to run, and may answer clients or multicast. */
+  /** Adds an entry to this node's stamp before its handler runs, because the handler may answer clients or multicast. */
   applying(position: LogPosition): void {
     if (this.visible !== undefined) this.complete(this.visible);
     this.show(position);
   }
 
-  /** The state is that after `position`, once `install` has run. Nobody depends on a log that is not used. */
+  /**
+   * Advances the log to `position`, which the state has once `install` has run. Nobody depends on a log that is not used, so such a
+   * log stays out of the stamp.
+   */
   applied(history: number, position: LogPosition, isUsed: boolean, install?: () => void): void {
     this.setKey(this.service ^ history);
     if (isUsed) this.show(position);
     else this.visible = undefined;
     install?.();
     this.complete(position);
-    if (isUsed) this.claim();
+    if (isUsed) this.identify();
   }
 
-  /** Something has overtaken a position with an unknown key, which may turn out to be this log's. */
-  mayLack(key: number, position: LogPosition): void {
+  /** Records an overtaken position with an unknown key. The key may turn out to be this log's, so reads wait for `identify`. */
+  recordUnclaimed(key: number, position: LogPosition): void {
     if (isBeyond(position, this.unclaimed.get(key))) this.unclaimed.set(key, position);
-    this.missing.isUndecided = true;
+    this.missing.awaitDecision();
   }
 
   /** The current message reaches the clients in later turns. Entries that follow it wait until the result is called. */
@@ -196,15 +236,15 @@ export class CausalLog {
     };
   }
 
-  /** Whether something that follows `position` has to wait. Without a start it cannot, and local reads wait in its place. */
-  delays(position: LogPosition, start: WaitStart | undefined): boolean {
-    if (!isBeyond(position, this.completed)) return false;
-    if (start !== undefined && !this.isLagging && this.owner.standing() === 'current') {
-      if (!this.order.waits.isOver(start, this.causeOfWait(position))) return true;
-      this.isLagging = true;
+  /** Decides about a message or an entry that follows `position`. Without a start it cannot wait, so local reads wait in its place. */
+  waitOrOvertake(position: LogPosition, start: WaitStart | undefined): Passage {
+    if (!isBeyond(position, this.completed)) return 'proceed';
+    if (start !== undefined && this.phase === 'awaited' && this.owner.standing() === 'current') {
+      if (!this.order.waits.isOver(start, this.causeOfWait(position))) return 'wait';
+      this.phase = 'lagging';
     }
     this.missing.overtake(position);
-    return false;
+    return 'proceed';
   }
 
   commit(position: LogPosition): void {
@@ -213,12 +253,15 @@ export class CausalLog {
 
   /** A message that follows this position can wait no longer, so the entries up to it stop waiting for logs that are behind. */
   applyNow({ index }: LogPosition): void {
-    for (let next; this.runsPluginHandlers && this.isBlocked && (next = this.dependencies.at(0)) !== undefined;) {
+    for (
+      let next;
+      this.runsPluginHandlers && this.flow === 'blocked' && (next = this.dependencies.at(0)) !== undefined;
+    ) {
       if (next.index > index) return;
-      if (next.isWaived !== true) {
-        next.isWaived = true;
+      if (next.wait !== 'waived') {
+        next.wait = 'waived';
         this.order.commit(next.logs);
-        this.order.holdsMessage(next.logs, undefined);
+        this.order.waitOrApply(next.logs, undefined);
       }
       this.resumeEntries();
       if (this.dependencies.at(0) === next) return;
@@ -226,21 +269,22 @@ export class CausalLog {
   }
 
   setCopies(source: CopySource | undefined): void {
-    if (source === undefined || this.isClosed) this.order.copies.delete(this);
+    if (source === undefined || this.phase === 'closed') this.order.copies.delete(this);
     else this.order.copies.set(this, source);
   }
 
-  /** This log's position is not in its own stamp, which therefore stays valid. */
-  ownPositionSeen(): void {
+  /** Call it when this log's position has changed. The log's own stamp omits that position, and therefore stays valid. */
+  keepCachedStamp(): void {
     this.cachedChanges++;
   }
 
-  ringBegan(): void {
+  /** A new ring has carried no positions, so this node's next message has to announce the log's again. */
+  showOnNewRing(): void {
     if (this.visible !== undefined) this.show(this.visible);
   }
 
   close(): void {
-    this.isClosed = true;
+    this.phase = 'closed';
     this.order.unidentified.delete(this);
     this.setKey(undefined);
     this.missing.close();
@@ -251,28 +295,34 @@ export class CausalLog {
   private causeOfWait(position: LogPosition): WaitCause {
     if (this.isDeferring()) return 'busy';
     if (this.owner.isInTransit(position)) return 'in transit';
-    return !this.isBlocked && this.owner.committed() >= position.index ? 'busy' : 'missing';
+    return this.flow === 'flowing' && this.owner.committed() >= position.index ? 'busy' : 'missing';
   }
 
   /** The key is final now, so it tells whether one of the unclaimed positions is this log's. */
-  private claim(): void {
-    if (!this.order.unidentified.delete(this)) return;
+  private identify(): void {
+    if (this.phase !== 'unidentified') return;
+    this.phase = 'awaited';
+    this.order.unidentified.delete(this);
     const position = this.key === undefined ? undefined : this.unclaimed.get(this.key);
     this.unclaimed.clear();
     if (position !== undefined && isBeyond(position, this.completed)) this.missing.overtake(position);
     this.missing.decide();
   }
 
+  private endLag(): void {
+    if (this.phase === 'lagging') this.phase = 'awaited';
+  }
+
   private setKey(key: number | undefined): void {
     if (key === this.key) return;
     const { logs } = this.order;
     if (this.key !== undefined) logs.delete(this.key);
-    if (key !== undefined && !this.isClosed) logs.set(key, this);
+    if (key !== undefined && this.phase !== 'closed') logs.set(key, this);
     this.key = key;
     this.cached = undefined;
     // The listeners of a service that has ended must not run.
-    this.missing.clear(!this.isClosed);
-    this.isLagging = false;
+    this.missing.clear(this.phase !== 'closed');
+    this.endLag();
   }
 
   private show(position: LogPosition): void {
@@ -283,18 +333,19 @@ export class CausalLog {
   private complete(position: LogPosition): void {
     if (isBeyond(position, this.completed)) this.order.waits.wake();
     this.completed = position;
-    this.missing.applied(position);
-    this.isLagging &&= this.isOvertaken;
+    this.missing.advanceTo(position);
+    if (!this.isOvertaken) this.endLag();
   }
 
-  private isMet(dependency: Dependency): boolean {
+  /** Returns whether the entries behind this stamp may be applied. The first attempt begins the wait, and the last may overtake a log. */
+  private tryToPass(dependency: Dependency): boolean {
     const { order } = this;
     const { ring, frame, logs } = dependency;
     const { oldestFrame } = order.held;
     if (oldestFrame !== undefined && ring === order.rings && !isLaterFrame(oldestFrame, frame)) return false;
-    if (dependency.isWaived === true) return this.hasFinished(dependency);
-    const start = (dependency.start ??= order.waits.start);
-    return !order.mustWait(logs, start, this.key) && this.hasFinished(dependency);
+    if (dependency.wait === 'waived') return this.hasFinished(dependency);
+    if (dependency.wait === 'not begun') dependency.wait = order.waits.start;
+    return order.waitOrOvertake(logs, dependency.wait, this.key) === 'proceed' && this.hasFinished(dependency);
   }
 
   /** This wait has no limit, because only the service itself waits for its own work. */
@@ -304,11 +355,11 @@ export class CausalLog {
   }
 
   private readonly resumeEntries = (): boolean => {
-    while (this.isBlocked) {
+    while (this.flow === 'blocked') {
       const next = this.dependencies.at(0);
       if (next !== undefined) this.order.commit(next.logs);
-      if (next !== undefined && !this.isMet(next)) return false;
-      this.isBlocked = false;
+      if (next !== undefined && !this.tryToPass(next)) return false;
+      this.flow = 'flowing';
       this.run(() => this.owner.resume());
     }
     return true;

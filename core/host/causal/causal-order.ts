@@ -15,7 +15,7 @@ import {
   type LogPosition,
   type LogPositions,
 } from './stamp.js';
-import { Waits, type WaitStart } from './waits.js';
+import { Waits, type Passage, type WaitStart } from './waits.js';
 
 /** A queued stamp can outlast its ring, and Corosync ignores a group that it does not know. */
 const STAMP_GROUP = 'seen';
@@ -44,7 +44,7 @@ export class CausalOrder {
   readonly own = new OwnMessages((count) => this.sendCount(count));
   /** This node's logs, by key. */
   readonly logs = new Map<number, CausalLog>();
-  /** The logs that have neither a used state nor an epoch yet. Their keys are unknown, or may still change. */
+  /** The logs in the phase `unidentified`, whose keys are unknown or may still change. */
   readonly unidentified = new Set<CausalLog>();
   readonly copies = new Map<CausalLog, CopySource>();
   /** The latest positions that this node has applied or heard of, and the number of their changes. */
@@ -70,7 +70,7 @@ export class CausalOrder {
   ) {
     this.source = ring.extensions.orderPosition ?? NO_POSITION;
     this.waits = new Waits(clock, () => (this.completeFrame = this.ringFrame), ring.extensions.contact);
-    this.held = new HeldMessages(this.waits, (logs, start) => this.holdsMessage(logs, start));
+    this.held = new HeldMessages(this.waits, (logs, start) => this.waitOrApply(logs, start));
     this.group = ring.join(STAMP_GROUP, (message, sender) => this.receive(message, sender));
   }
 
@@ -133,26 +133,26 @@ export class CausalOrder {
     this.seen.set(key, position);
     this.unannounced.add(key);
     this.changes++;
-    this.logs.get(key)?.ownPositionSeen();
+    this.logs.get(key)?.keepCachedStamp();
   }
 
-  /** Whether one of this node's logs has yet to reach its position, and is worth waiting for. */
-  mustWait(positions: LogPositions, start: WaitStart | undefined, except?: number): boolean {
-    let mustWait = false;
+  /** Returns `wait` if one of this node's logs has yet to reach its position, and is worth waiting for. Other logs are overtaken. */
+  waitOrOvertake(positions: LogPositions, start: WaitStart | undefined, except?: number): Passage {
+    let passage: Passage = 'proceed';
     for (const [key, position] of positions) {
       if (key === except) continue;
       const log = this.logs.get(key);
-      if (log === undefined) for (const other of this.unidentified) other.mayLack(key, position);
-      else if (log.delays(position, start)) mustWait = true;
+      if (log === undefined) for (const other of this.unidentified) other.recordUnclaimed(key, position);
+      else if (log.waitOrOvertake(position, start) === 'wait') passage = 'wait';
     }
-    return mustWait;
+    return passage;
   }
 
-  /** As `mustWait`, for a message. If that cannot wait, the plugins apply its entries now, so no handler may be running. */
-  holdsMessage(positions: LogPositions, start: WaitStart | undefined): boolean {
-    if (this.mustWait(positions, start)) return true;
+  /** As `waitOrOvertake`, for a message. If the message proceeds, the plugins apply its entries now, so no handler may be running. */
+  waitOrApply(positions: LogPositions, start: WaitStart | undefined): Passage {
+    if (this.waitOrOvertake(positions, start) === 'wait') return 'wait';
     for (const [key, position] of positions) this.logs.get(key)?.applyNow(position);
-    return false;
+    return 'proceed';
   }
 
   /** Tells the logs that these positions are committed. They may apply entries, so no handler may be running. */
@@ -173,7 +173,7 @@ export class CausalOrder {
     this.seen.clear();
     this.unannounced.clear();
     this.own.loseCount();
-    for (const log of this.logs.values()) log.ringBegan();
+    for (const log of this.logs.values()) log.showOnNewRing();
   }
 
   private get ringFrame(): number {
@@ -215,6 +215,6 @@ export class CausalOrder {
     }
     this.commit(positions);
     if (this.isInUse()) this.held.addStamp(this.ringFrame, positions);
-    else this.holdsMessage(positions, undefined);
+    else this.waitOrApply(positions, undefined);
   }
 }

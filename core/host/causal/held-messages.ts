@@ -1,6 +1,6 @@
 import { Fifo } from '../../base/fifo.js';
 import type { LogPositions } from './stamp.js';
-import type { WaitStart, Waits } from './waits.js';
+import type { Passage, WaitStart, Waits } from './waits.js';
 
 /** With more than this waiting, all is delivered. The ring has no way to slow the senders down for one receiver. */
 export const MAX_HELD_BYTES = 16 * 1024 * 1024;
@@ -22,10 +22,10 @@ export class HeldMessages {
   private bytes = 0;
   private readonly attempt = (): boolean => this.deliver(true);
 
-  /** @param mustWait without a start, it only notes that the wait was skipped */
+  /** @param waitOrApply see `CausalOrder`. Without a start, the message always proceeds */
   constructor(
     private readonly waits: Waits,
-    private readonly mustWait: (logs: LogPositions, start: WaitStart | undefined) => boolean,
+    private readonly waitOrApply: (logs: LogPositions, start: WaitStart | undefined) => Passage,
   ) {}
 
   get oldestFrame(): number | undefined {
@@ -34,7 +34,8 @@ export class HeldMessages {
 
   addStamp(frame: number, logs: LogPositions): void {
     const { start } = this.waits;
-    if (this.isHolding || this.mustWait(logs, start)) this.add({ frame, bytes: MESSAGE_BYTES, logs, start });
+    if (this.isHolding || this.waitOrApply(logs, start) === 'wait')
+      this.add({ frame, bytes: MESSAGE_BYTES, logs, start });
   }
 
   addMessage(frame: number, length: number, deliver: () => void): void {
@@ -55,7 +56,7 @@ export class HeldMessages {
 
   private deliver(mayWait: boolean): boolean {
     for (let next; (next = this.queue.at(0)) !== undefined;) {
-      if ('logs' in next && this.mustWait(next.logs, mayWait ? next.start : undefined)) return false;
+      if ('logs' in next && this.waitOrApply(next.logs, mayWait ? next.start : undefined) === 'wait') return false;
       this.queue.shift();
       this.bytes -= next.bytes;
       this.currentFrame = next.frame;

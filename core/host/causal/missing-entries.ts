@@ -8,7 +8,7 @@ export interface ReadRoom {
   readonly isOutOfReach: boolean;
   /** Calls `retry` once, in a turn of its own, when the entries are applied or out of reach. */
   whenRoom(retry: () => void): void;
-  /** Calls `listener` after the last of the entries and before the next. It must not call the service. */
+  /** Calls `listener` after the last of the entries and before the next. The listener must not call the service. */
   whenApplied(listener: () => void): void;
 }
 
@@ -24,9 +24,9 @@ const NO_POSITION: LogPosition = { epoch: 0, index: 0 };
 export class MissingEntries {
   /** The last entry that a message or another log has overtaken. */
   overtaken: LogPosition | undefined;
-  /** It is not known yet whether entries were overtaken, so all reads wait for `decide`. */
+  /** An unidentified log cannot tell whether an overtaken position was its own, so all reads wait for `decide`. */
   isUndecided = false;
-  /** The copy may be older than the one that this node showed before its start, so all reads wait for `started`. */
+  /** The copy may be older than the one that this node showed before its start, so all reads wait for `endStart`. */
   isStarting = true;
   /** The end of the log that an epoch has adopted. Those entries have no stamps, so any of them may have been overtaken. */
   private adopted: LogPosition | undefined;
@@ -49,12 +49,16 @@ export class MissingEntries {
     return room;
   }
 
+  awaitDecision(): void {
+    this.isUndecided = true;
+  }
+
   decide(): void {
     this.isUndecided = false;
     this.resolveUndecided();
   }
 
-  started(): void {
+  endStart(): void {
     this.isStarting = false;
     this.resolveUndecided();
   }
@@ -67,15 +71,19 @@ export class MissingEntries {
     if (isBeyond(position, this.adopted)) this.adopted = position;
   }
 
-  applied(position: LogPosition): void {
+  /** The log has applied the entries up to `position`, so the reads that need no more proceed. */
+  advanceTo(position: LogPosition): void {
     const { overtaken, adopted, rooms } = this;
     if (overtaken !== undefined && !isBeyond(overtaken, position)) this.overtaken = undefined;
     if (adopted !== undefined && !isBeyond(adopted, position)) this.adopted = undefined;
     while (rooms.length > 0 && !isBeyond(rooms.at(0)!.position, position)) this.open(rooms.shift()!);
   }
 
-  /** The adopted entries may never be committed, and a stale read must work without quorum. So only the overtaken ones still count. */
-  becameUnavailable(): void {
+  /**
+   * Call it when the service becomes unavailable. The adopted entries may then never be committed, and a stale read must work without
+   * quorum. So only the overtaken ones still count.
+   */
+  dropAdopted(): void {
     const { overtaken, undecided } = this;
     if (undecided !== undefined) this.retry(undecided);
     if (overtaken === undefined) return this.clear();

@@ -11,6 +11,9 @@ export const MAX_BUSY_MS = 50;
 
 export type WaitCause = 'busy' | 'in transit' | 'missing';
 
+/** The decision about a message or an entry that follows the positions of logs. */
+export type Passage = 'wait' | 'proceed';
+
 /** The clocks of `Waits` when a wait began. */
 export interface WaitStart {
   readonly waitedMs: number;
@@ -27,7 +30,7 @@ export class Waits {
   /** The time in which a service was busy. */
   private busyMs = 0;
   private wasBusy = false;
-  /** The time in which an entry was in transit. It is no part of `waitedMs`, because the other waits may depend on that entry. */
+  /** The time in which an entry was in transit. `waitedMs` omits that time, because the other waits may depend on that entry. */
   private transitMs = 0;
   private wasInTransit = false;
   private readonly attempts = new Set<() => boolean>();
