@@ -90,7 +90,7 @@ export class DurableMode<S> implements ReplicationMode {
     this.replica = new Replica(context, this.service(context, operations), limits);
     const onVolatile: MessageReceiver = (message, sender) => this.onVolatile(bodyOf(message), sender);
     const common = Object.values(Fn).map((fn) => (fn === Fn.OPERATION ? onVolatile : () => undefined));
-    this.messages = [...common, ...this.replica.messages];
+    this.messages = [...common, ...this.replica.phases.messages];
   }
 
   get isTransferring(): boolean {
@@ -150,15 +150,15 @@ export class DurableMode<S> implements ReplicationMode {
   }
 
   syncInit(_transitional: readonly number[], members: readonly number[], ringId: RingId): void {
-    this.replica.syncInit(members, ringId);
+    this.replica.phases.syncInit(members, ringId);
   }
 
   syncProcess(): boolean {
-    return this.replica.syncProcess();
+    return this.replica.phases.syncProcess();
   }
 
   syncActivate(): void {
-    this.replica.syncActivate();
+    this.replica.phases.syncActivate();
   }
 
   read(to: ReplyTo, run: () => void): void {

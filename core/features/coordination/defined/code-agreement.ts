@@ -143,7 +143,7 @@ export class CodeAgreement {
         : includes(Offer, bundles.offers, local.offer(nodeId));
     if (isLogged) return;
     // Where the versions decide, only the first entry of an epoch announces them.
-    if (bundles === undefined) return this.replica.requestRound();
+    if (bundles === undefined) return this.replica.phases.requestRound();
     this.isOffering = true;
     this.send(this.announcement());
   }

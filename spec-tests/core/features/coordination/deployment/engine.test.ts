@@ -58,7 +58,7 @@ describe('the deployment service', () => {
     const { replica } = engine(3)[DURABLE]!;
     const { service } = replica['copy'];
     for (const reported of [service, service.operations.own]) Object.assign(reported, { generation: 0 });
-    replica.requestRound();
+    replica.phases.requestRound();
     await rig.sim.until(() => !namesCode(), 'the earlier rules');
     rig.sim.crash(3);
     await rig.sim.formed(1, 2);
@@ -75,7 +75,7 @@ describe('the deployment service', () => {
       if (isEarlier) {
         const { replica, operations } = rig.engine(3)[DURABLE]!;
         operations.own.operations = operations.own.operations.filter((id) => id !== Operations.founded.id);
-        replica.requestRound();
+        replica.phases.requestRound();
         await rig.sim.until(() => !rig.engine(1).mayFound, 'the earlier rules');
       }
       rig.sim.crash(3);
