@@ -76,12 +76,7 @@ const exceptions = {
   // "chorale init" and "join" write a node's files before it has a daemon.
   'features/management/cli': ['daemon/config', 'daemon/state'],
 
-  // Only the following imports run upward.
-  // These three files read the table of directives, for the types of names and of keys.
-  'services/votequorum/options.ts': ['daemon/config/directives'],
-  'services/votequorum/voting.ts': ['daemon/config/directives'],
-  'services/cmap/cli/input.ts': ['daemon/config/cmap-keys.ts'],
-  // This is the root of the daemon's bundle.
+  // Only this import runs upward: the file is the root of the daemon's bundle.
   'daemon/loader/entries.ts': ['roles'],
 };
 
@@ -153,7 +148,8 @@ const mayNamePlugins = [
   // The files of openais and Corosync 1 switch AMF and cman on with their own directives, and the suite's LDAP schema names cman.
   'core/daemon/config/{openais/**,ldap/assigned-numbers.ts}',
   // `quorum.provider: quorum_cman` is Corosync's directive. It selects that plugin, and is a released JSON value.
-  'core/daemon/config/{directives/other,model,quorum}.ts',
+  'core/base/directives/other.ts',
+  'core/daemon/config/{model,quorum}.ts',
   'core/services/quorum/cli/status.ts',
   // The `fencing` section of corosync.conf is translated before any plugin is loaded, and warns if its service is missing.
   'core/daemon/config/fencing.ts',

@@ -11,3 +11,8 @@ export function nearest(text: string, candidates: Iterable<string>, maxDistance:
   }
   return found;
 }
+
+/** Normalizes case and drops dashes, underscores and spaces. */
+export function normalizeName(text: string): string {
+  return text.toLowerCase().replace(/[-_ ]/g, '');
+}

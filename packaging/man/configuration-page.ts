@@ -1,5 +1,5 @@
-import { defaultOf } from '../../core/daemon/config/directives/fields.js';
-import { DIRECTIVES, type Directive } from '../../core/daemon/config/directives/index.js';
+import { defaultOf } from '../../core/daemon/config/directive-fields.js';
+import { DIRECTIVES, type Directive } from '../../core/base/directives/index.js';
 import { ManualPage } from './roff.js';
 
 /** choraled.conf(5), generated from the table that validates the directives. */

@@ -1,5 +1,5 @@
 import { duration } from '../../base/duration.js';
-import { findDirective } from '../../daemon/config/directives/index.js';
+import { findDirective } from '../../base/directives/index.js';
 import type { ClusterConfig } from '../../daemon/config/model.js';
 import {
   LOW_DISK_BYTES,

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { assignmentsIn, type Assignment, type Section } from './directive-tree.js';
-import { ACCESS_DIRECTIVES } from './directives/access.js';
+import { ACCESS_DIRECTIVES } from '../../base/directives/access.js';
 import type { Environment } from './environment.js';
 import type { Origin, Place, Report } from './errors.js';
 import type { AccessConfig } from './model.js';

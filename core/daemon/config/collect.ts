@@ -1,5 +1,11 @@
 import { isAccessSection } from './access.js';
-import { findDirective, isInFreeSection, isSection, nearestDirective, nearestSection } from './directives/index.js';
+import {
+  findDirective,
+  isInFreeSection,
+  isSection,
+  nearestDirective,
+  nearestSection,
+} from '../../base/directives/index.js';
 import { assignmentsIn, joinPath, sectionsIn, type Assignment, type Section } from './directive-tree.js';
 import { isCmapKey } from '../../base/cmap-key.js';
 import { SERVICE_SETTINGS, isSecretParameter } from '../../base/passwords.js';

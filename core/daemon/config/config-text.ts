@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { ConfigLine, ConfigSection, ParsedSection } from '../../base/config-tree.js';
 import { collect } from './collect.js';
 import { joinPath, type Assignment, type Section } from './directive-tree.js';
-import { findDirective, type DirectivePath, type KeyIn } from './directives/index.js';
+import { findDirective, type DirectivePath, type KeyIn } from '../../base/directives/index.js';
 import { ConfigError, Report } from './errors.js';
 import { parseCorosyncConf } from './parser.js';
 import type { ConfigSource } from './sources/source.js';

@@ -1,6 +1,6 @@
-import type { Directive } from './directives/directive.js';
+import type { Directive } from '../../base/directives/directive.js';
 import { heartbeatOf } from './links.js';
-import { TOTEM_DIRECTIVES } from './directives/totem.js';
+import { TOTEM_DIRECTIVES } from '../../base/directives/totem.js';
 import type { ClusterConfig, CmapEntry, TotemConfig, TotemTuning, UidGidConfig } from './model.js';
 import type { NodeList } from './nodes.js';
 import type { ConfigStore } from './store.js';

@@ -1,7 +1,7 @@
 import { familyOf, isMulticast, multicastAddressFor, withoutZone } from './addresses.js';
-import { readFields } from './directives/fields.js';
-import type { KeyIn } from './directives/index.js';
-import { INTERFACE_DIRECTIVES } from './directives/interface.js';
+import { readFields } from './directive-fields.js';
+import type { KeyIn } from '../../base/directives/index.js';
+import { INTERFACE_DIRECTIVES } from '../../base/directives/interface.js';
 import type { Place, Report } from './errors.js';
 import type { InterfaceConfig, TransportName } from './model.js';
 import type { NodeList, RingReading } from './nodes.js';

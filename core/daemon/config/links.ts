@@ -1,6 +1,6 @@
-import { readFields } from './directives/fields.js';
-import { DIRECTIVES } from './directives/index.js';
-import { INTERFACE_DIRECTIVES } from './directives/interface.js';
+import { readFields } from './directive-fields.js';
+import { DIRECTIVES } from '../../base/directives/index.js';
+import { INTERFACE_DIRECTIVES } from '../../base/directives/interface.js';
 import type { Report } from './errors.js';
 import type { LinkConfig, TotemConfig, TransportName } from './model.js';
 import type { NodeList } from './nodes.js';

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { subsystemKey } from '../../base/subsystems.js';
-import { readFields } from './directives/fields.js';
-import { LOG_FORMAT, LOG_TARGETS, type PRIORITIES } from './directives/logging.js';
+import { readFields } from './directive-fields.js';
+import { LOG_FORMAT, LOG_TARGETS, type PRIORITIES } from '../../base/directives/logging.js';
 import { nearest } from '../../base/nearest.js';
 import type { Severity } from '../../base/logger.js';
 import type { Report } from './errors.js';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { interfaceEntries } from '../../platform/interfaces.js';
 import type { ConfigText } from './config-text.js';
-import type { DirectivePath } from './directives/index.js';
+import type { DirectivePath } from '../../base/directives/index.js';
 import type { Origin, Report } from './errors.js';
 import type { ConfigStore } from './store.js';
 

@@ -2,13 +2,13 @@ import type { StandardDirs } from '../../base/standard-dirs.js';
 import type { AccessRule } from '../../base/grant.js';
 import type { Severity } from '../../base/logger.js';
 import type { ConfigurationEntry } from '../../services/cmap/configuration.js';
-import type { FieldsOf } from './directives/fields.js';
-import type { INTERFACE_DIRECTIVES } from './directives/interface.js';
-import type { LOG_FORMAT, LOG_TARGETS } from './directives/logging.js';
-import type { RINGS_DIRECTIVES } from './directives/rings.js';
-import type { SATELLITES_DIRECTIVES } from './directives/satellites.js';
-import type { SYSTEM_DIRECTIVES } from './directives/system.js';
-import type { TOTEM_DIRECTIVES } from './directives/totem.js';
+import type { FieldsOf } from './directive-fields.js';
+import type { INTERFACE_DIRECTIVES } from '../../base/directives/interface.js';
+import type { LOG_FORMAT, LOG_TARGETS } from '../../base/directives/logging.js';
+import type { RINGS_DIRECTIVES } from '../../base/directives/rings.js';
+import type { SATELLITES_DIRECTIVES } from '../../base/directives/satellites.js';
+import type { SYSTEM_DIRECTIVES } from '../../base/directives/system.js';
+import type { TOTEM_DIRECTIVES } from '../../base/directives/totem.js';
 import type { VotequorumOptions } from '../../services/votequorum/options.js';
 
 /**
@@ -275,9 +275,6 @@ export interface SatelliteConfig {
   /** Attach to the first available parent, regardless of load. */
   readonly prefers: boolean;
 }
-
-/** Types of cmap values a configuration can hold. */
-export type CmapType = 'u8' | 'u16' | 'u32' | 'u64' | 'i32' | 'str';
 
 /** One key of the cmap service. */
 export type CmapEntry = ConfigurationEntry;

@@ -1,4 +1,4 @@
-import { findDirective, type Directive } from './directives/index.js';
+import { findDirective, type Directive } from '../../base/directives/index.js';
 import type { ConfigStore } from './store.js';
 
 /** The directives in which nodes may differ. The keys have dots, so that Corosync stores them like any unknown key. */

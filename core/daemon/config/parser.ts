@@ -1,5 +1,5 @@
 import type { Section } from './directive-tree.js';
-import { findDirective, isSection } from './directives/index.js';
+import { findDirective, isSection } from '../../base/directives/index.js';
 import type { Report } from './errors.js';
 import { parseLines } from './syntax/parser.js';
 import { linesOf } from '../../platform/text/decode.js';

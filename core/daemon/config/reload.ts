@@ -1,7 +1,7 @@
 import { CLUSTER_DOCUMENT_KEY } from '../../base/cluster-document.js';
-import { fixedFields } from './directives/fields.js';
-import { findDirective } from './directives/index.js';
-import { TOTEM_DIRECTIVES } from './directives/totem.js';
+import { fixedFields } from './directive-fields.js';
+import { findDirective } from '../../base/directives/index.js';
+import { TOTEM_DIRECTIVES } from '../../base/directives/totem.js';
 import { ConfigError, formatProblem, type ConfigProblem } from './errors.js';
 import { withAddressesInUse } from './host-names.js';
 import type { ClusterConfig, CmapEntry, LinkConfig, NodeConfig, RingsConfig } from './model.js';

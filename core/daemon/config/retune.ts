@@ -1,7 +1,7 @@
-import type { Directive } from './directives/directive.js';
-import { fixedFields, readFields } from './directives/fields.js';
-import { INTERFACE_DIRECTIVES } from './directives/interface.js';
-import { TOTEM_DIRECTIVES } from './directives/totem.js';
+import type { Directive } from '../../base/directives/directive.js';
+import { fixedFields, readFields } from './directive-fields.js';
+import { INTERFACE_DIRECTIVES } from '../../base/directives/interface.js';
+import { TOTEM_DIRECTIVES } from '../../base/directives/totem.js';
 import { ConfigError, Report } from './errors.js';
 import type { ClusterConfig, CmapEntry } from './model.js';
 import { ConfigStore } from './store.js';

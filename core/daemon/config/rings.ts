@@ -1,6 +1,6 @@
 import { canonicalAddress, familyOf, isHostName, isInNetwork, scopeOf, withoutZone } from './addresses.js';
-import { readFields } from './directives/fields.js';
-import { RINGS_DIRECTIVES } from './directives/rings.js';
+import { readFields } from './directive-fields.js';
+import { RINGS_DIRECTIVES } from '../../base/directives/rings.js';
 import type { Origin } from './errors.js';
 import type { RingsConfig } from './model.js';
 import type { NodeList } from './nodes.js';

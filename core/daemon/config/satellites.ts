@@ -1,10 +1,10 @@
 import { parseNodeIds, isAmong, type NodeIds } from '../../base/node-ids.js';
-import { readFields } from './directives/fields.js';
-import { SATELLITES_DIRECTIVES } from './directives/satellites.js';
+import { readFields } from './directive-fields.js';
+import { SATELLITES_DIRECTIVES } from '../../base/directives/satellites.js';
 import type { Origin, Report } from './errors.js';
 import type { NodeConfig, SatelliteConfig, SatellitesConfig } from './model.js';
 import type { NodeList } from './nodes.js';
-import type { KeyIn } from './directives/index.js';
+import type { KeyIn } from '../../base/directives/index.js';
 import type { SectionReader } from './section-reader.js';
 import { ConfigStore } from './store.js';
 

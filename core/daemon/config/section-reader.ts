@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { DirectiveKey, KeyIn } from './directives/index.js';
+import type { DirectiveKey, KeyIn } from '../../base/directives/index.js';
 import type { Environment } from './environment.js';
 import type { Origin, Report } from './errors.js';
 import type { ConfigStore } from './store.js';

@@ -1,4 +1,4 @@
-import type { DirectiveKey } from './directives/index.js';
+import type { DirectiveKey } from '../../base/directives/index.js';
 import type { Origin, Place } from './errors.js';
 import type { CmapEntry } from './model.js';
 

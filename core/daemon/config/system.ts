@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import type { StandardDirs } from '../../base/standard-dirs.js';
-import { readFields } from './directives/fields.js';
-import { SYSTEM_DIRECTIVES } from './directives/system.js';
+import { readFields } from './directive-fields.js';
+import { SYSTEM_DIRECTIVES } from '../../base/directives/system.js';
 import { httpOf } from './http.js';
 import { parseInteger } from './values.js';
 import type { Environment } from './environment.js';

@@ -1,5 +1,5 @@
-import { readFields } from './directives/fields.js';
-import { TOTEM_DIRECTIVES } from './directives/totem.js';
+import { readFields } from './directive-fields.js';
+import { TOTEM_DIRECTIVES } from '../../base/directives/totem.js';
 import type { Origin, Report } from './errors.js';
 import type { TotemTuning } from './model.js';
 import type { ConfigStore } from './store.js';

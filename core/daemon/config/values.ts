@@ -1,11 +1,11 @@
 import { malformedAddress, bareValue, DECORATIONS, octalAddress, type Decoration } from './text/decorations.js';
 import { firstInvisible } from '../../platform/text/invisible.js';
 import { meantWord } from './text/words.js';
-import { defaultOf } from './directives/fields.js';
+import { defaultOf } from './directive-fields.js';
 import { HIDDEN, type ProblemStage, type Report } from './errors.js';
 import type { Assignment } from './directive-tree.js';
-import type { Directive } from './directives/index.js';
-import type { CmapEntry, CmapType } from './model.js';
+import type { CmapType, Directive } from '../../base/directives/directive.js';
+import type { CmapEntry } from './model.js';
 
 const RANGES: Record<Exclude<CmapType, 'str'>, readonly [bigint, bigint]> = {
   u8: [0n, 255n],

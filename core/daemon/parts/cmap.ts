@@ -1,5 +1,5 @@
 import type { Machine } from '../../base/machine.js';
-import { typeOfKey } from '../config/cmap-keys.js';
+import { typeOfKey } from '../../base/directives/cmap-keys.js';
 import { runtimeEntries } from '../config/entries.js';
 import type { ClusterConfig, CmapEntry } from '../config/model.js';
 import { providerChecksVersion } from '../config/quorum.js';

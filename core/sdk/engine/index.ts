@@ -108,7 +108,7 @@ export {
 } from '../../daemon/config/syntax/tree.js';
 export type { ParsedConfig } from '../../daemon/config/syntax/tree.js';
 export type { ConfigLine, ConfigSection, ParsedLine, ParsedSection } from '../../base/config-tree.js';
-export type { DirectivePath } from '../../daemon/config/directives/index.js';
+export type { DirectivePath } from '../../base/directives/index.js';
 
 // cluster.conf
 export { isSecretParameter, maskedValue, secretsIn, withoutSecrets } from '../../base/passwords.js';

@@ -1,4 +1,4 @@
-import type { DirectiveKey, KeyIn } from '../../daemon/config/directives/index.js';
+import type { DirectiveKey, KeyIn } from '../../base/directives/index.js';
 
 /** Selects the winner of an even split. */
 export type TieBreaker =

@@ -1,7 +1,7 @@
 import { CLUSTER_DOCUMENT_KEY, childrenOf, parseClusterDocument } from '../../base/cluster-document.js';
 import type { ConfigurationView } from '../../base/configuration.js';
 import type { Voting, VotingDevice } from '../../base/voting.js';
-import type { KeyIn } from '../../daemon/config/directives/index.js';
+import type { KeyIn } from '../../base/directives/index.js';
 import { readOptions, type QuorumKeys, type VotequorumOptions } from './options.js';
 
 /** The settings of corosync-qdevice. It reads its algorithm and its timeout only when it starts. */

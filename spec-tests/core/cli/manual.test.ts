@@ -6,7 +6,7 @@ import { allCommands, commandTree } from '../../../core/cli/completion/tree.js';
 import { DaemonExit } from '../../../core/daemon/process/exit-codes.js';
 import { manualPages } from '../../../packaging/man/pages.js';
 import { ManualPage } from '../../../packaging/man/roff.js';
-import { DIRECTIVES } from '../../../core/daemon/config/directives/index.js';
+import { DIRECTIVES } from '../../../core/base/directives/index.js';
 import { testProgram } from './program.js';
 import { spawnSync } from '../../support/commands.js';
 

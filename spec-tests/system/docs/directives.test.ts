@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { DIRECTIVES } from '../../../core/daemon/config/directives/index.js';
+import { DIRECTIVES } from '../../../core/base/directives/index.js';
 import { quotedIn, rowsOf, sectionOf } from './pages.js';
 
 /** Reads the page as a user does. A comparison with its generator would miss what the generator leaves out. */

@@ -1,6 +1,6 @@
 import { printable } from '../../../base/printable.js';
 import { differentSettings, effectiveSettings } from '../../../daemon/config/effective.js';
-import type { SettingValue } from '../../../daemon/config/directives/fields.js';
+import type { SettingValue } from '../../../daemon/config/directive-fields.js';
 import { shownDifference, withoutFingerprints } from '../../../daemon/config/fingerprint.js';
 import { thisHost } from '../../../daemon/config/host.js';
 import { loadConfig, type LoadedConfig } from '../../../daemon/config/load.js';

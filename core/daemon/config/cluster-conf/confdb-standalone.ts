@@ -1,7 +1,7 @@
 import { CLUSTER_DOCUMENT_KEY } from '../../../base/cluster-document.js';
 import { CONFIGURED_VALUE_LIMIT } from '../../../services/cmap/configuration.js';
 import { standaloneConfdb, type StandaloneContent } from '../../../services/confdb/standalone.js';
-import { typeOfKey } from '../cmap-keys.js';
+import { typeOfKey } from '../../../base/directives/cmap-keys.js';
 import { DEFAULT_CONFIG_FILE } from '../default-file.js';
 import type { Environment } from '../environment.js';
 import { ConfigError, Report } from '../errors.js';

@@ -1,6 +1,6 @@
 import type { Report } from '../errors.js';
-import { nearest } from '../../../base/nearest.js';
-import { meantWord, normalizeName } from '../text/words.js';
+import { nearest, normalizeName } from '../../../base/nearest.js';
+import { meantWord } from '../text/words.js';
 import { childrenOf, type ClusterElement } from './element.js';
 import { AGENT_RESOURCE, CLUSTER, RESOURCES, entryIn, rulesFrom, type ElementRule, type ValueRule } from './schema.js';
 

@@ -1,5 +1,5 @@
 /** The elements and attributes of cluster.conf. The warnings, the RELAX NG schema and the LDAP schema all come from this table. */
-import { DIRECTIVES } from '../directives/index.js';
+import { DIRECTIVES } from '../../../base/directives/index.js';
 import { FENCING_SETTINGS } from '../fencing.js';
 
 /** Any text, a whole number, or one of some words. */

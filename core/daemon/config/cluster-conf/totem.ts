@@ -1,5 +1,5 @@
 import { assignment, section, type Assignment, type Section } from '../directive-tree.js';
-import { findDirective } from '../directives/index.js';
+import { findDirective } from '../../../base/directives/index.js';
 import type { Report } from '../errors.js';
 import { parseInteger } from '../values.js';
 import { chooseTransport } from './transport.js';

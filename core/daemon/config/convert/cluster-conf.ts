@@ -1,8 +1,8 @@
 import { impliedAisServices } from '../ais-services.js';
 import type { Attribute, ClusterElement } from '../cluster-conf/element.js';
 import { assignmentsIn, joinPath, sectionsIn, type Section } from '../directive-tree.js';
-import { defaultOf } from '../directives/fields.js';
-import { findDirective } from '../directives/index.js';
+import { defaultOf } from '../directive-fields.js';
+import { findDirective } from '../../../base/directives/index.js';
 import type { Report } from '../errors.js';
 import { trustsNetwork } from '../exposure.js';
 import type { ClusterConfig } from '../model.js';

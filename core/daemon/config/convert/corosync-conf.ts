@@ -1,6 +1,6 @@
 import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY } from '../../../base/cluster-document.js';
 import { joinPath, type Assignment, type Section } from '../directive-tree.js';
-import { findDirective } from '../directives/index.js';
+import { findDirective } from '../../../base/directives/index.js';
 import { MAX_LINE_BYTES } from '../syntax/parser.js';
 import { HIDDEN, type Report } from '../errors.js';
 

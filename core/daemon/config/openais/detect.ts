@@ -1,5 +1,5 @@
 import type { Section } from '../directive-tree.js';
-import { isSection, nearestSection } from '../directives/index.js';
+import { isSection, nearestSection } from '../../../base/directives/index.js';
 import { itemsBelow, sectionsAt } from '../syntax/tree.js';
 
 /**

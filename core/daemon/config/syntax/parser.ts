@@ -1,6 +1,6 @@
 import { SERVICE_SETTINGS, isSecretParameter, secretsIn } from '../../../base/passwords.js';
 import { joinPath, MAX_PATH_BYTES, type Section } from '../directive-tree.js';
-import type * as directives from '../directives/index.js';
+import type * as directives from '../../../base/directives/index.js';
 import { HIDDEN, type ConfigProblem, type Origin, type Report } from '../errors.js';
 import type { Line } from '../../../platform/text/decode.js';
 import { trimInvisible, firstInvisible, visibleWord } from '../../../platform/text/invisible.js';

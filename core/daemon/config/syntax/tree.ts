@@ -1,5 +1,5 @@
 import type { ConfigLine, ConfigSection, ParsedLine, ParsedSection } from '../../../base/config-tree.js';
-import type { DirectivePath } from '../directives/index.js';
+import type { DirectivePath } from '../../../base/directives/index.js';
 import { Report } from '../errors.js';
 import { visible, visibleWord } from '../../../platform/text/invisible.js';
 import { parseLines } from './parser.js';

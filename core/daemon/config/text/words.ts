@@ -1,4 +1,4 @@
-import { nearest } from '../../../base/nearest.js';
+import { nearest, normalizeName } from '../../../base/nearest.js';
 
 /** Synonyms of yes and no; a directive accepts one of each. */
 const SYNONYMS: readonly (readonly string[])[] = [
@@ -15,9 +15,4 @@ export function meantWord(text: string, words: readonly string[]): string | unde
   if (parts.length === 1) return parts[0];
   const others = SYNONYMS.find((same) => same.includes(plain));
   return words.find((word) => others?.includes(word)) ?? nearest(plain, words, plain.length < 5 ? 1 : 2);
-}
-
-/** Normalizes case and drops dashes, underscores and spaces. */
-export function normalizeName(text: string): string {
-  return text.toLowerCase().replace(/[-_ ]/g, '');
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../../base/errors.js';
 import { ConfigText } from '../../../daemon/config/config-text.js';
-import { findDirective, type DirectivePath } from '../../../daemon/config/directives/index.js';
+import { findDirective, type DirectivePath } from '../../../base/directives/index.js';
 import { HOST_DIRECTIVES } from '../../../daemon/config/managed.js';
 import type { CommandContext } from '../../../client/command/command-io.js';
 import { failed, usage, withControl, withService } from '../../../client/command/context.js';

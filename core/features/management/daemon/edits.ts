@@ -1,6 +1,6 @@
 import { sum } from '../../../base/sum.js';
 import type { ConfigText } from '../../../daemon/config/config-text.js';
-import type { LinkNumber } from '../../../daemon/config/directives/other.js';
+import type { LinkNumber } from '../../../base/directives/other.js';
 import type { ClusterConfig, NodeConfig } from '../../../daemon/config/model.js';
 import type { NodeReferences } from '../../../host/contract/node-references.js';
 import { ChangeKind, NodeState, type Change, type Summary } from '../engine/messages.proto.js';

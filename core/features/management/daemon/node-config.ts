@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { attempt, messageOf } from '../../../base/errors.js';
 import type { Logger } from '../../../base/logger.js';
 import { ConfigText } from '../../../daemon/config/config-text.js';
-import type { SettingValue } from '../../../daemon/config/directives/fields.js';
+import type { SettingValue } from '../../../daemon/config/directive-fields.js';
 import { ConfigError, formatProblem } from '../../../daemon/config/errors.js';
 import { differentSettings, effectiveSettings } from '../../../daemon/config/effective.js';
 import { shownDifference } from '../../../daemon/config/fingerprint.js';

@@ -1,6 +1,6 @@
 import type { ConfigLine } from '../../../base/config-tree.js';
 import { canonicalAddress } from '../../../daemon/config/addresses.js';
-import type { DirectivePath } from '../../../daemon/config/directives/index.js';
+import type { DirectivePath } from '../../../base/directives/index.js';
 import { wordsOf } from '../../../daemon/config/section-reader.js';
 import { directiveLines, linesIn, sectionsAt } from '../../../daemon/config/syntax/tree.js';
 import { visibleWord } from '../../../platform/text/invisible.js';

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import type { CmapInput, CmapTypeName } from '../client/index.js';
-import { typeOfKey } from '../../../daemon/config/cmap-keys.js';
+import { typeOfKey } from '../../../base/directives/cmap-keys.js';
 import { usage } from '../../../client/command/context.js';
 import { LONG } from './entries.js';
 

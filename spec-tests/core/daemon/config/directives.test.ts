@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { DIRECTIVES, findDirective, nearestDirective } from '../../../../core/daemon/config/directives/index.js';
+import { DIRECTIVES, findDirective, nearestDirective } from '../../../../core/base/directives/index.js';
 import { referenceFile } from './reference.js';
 
 /** Every key Corosync 3.1.7 reads from its file, from its parser and its manual. */

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
-import { DIRECTIVES, type Directive } from '../../../../core/daemon/config/directives/index.js';
-import { defaultOf } from '../../../../core/daemon/config/directives/fields.js';
+import { DIRECTIVES, type Directive } from '../../../../core/base/directives/index.js';
+import { defaultOf } from '../../../../core/daemon/config/directive-fields.js';
 
 const FILE = new URL('../../../../docs/reference/configuration.md', import.meta.url);
 const START =

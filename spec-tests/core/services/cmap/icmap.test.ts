@@ -15,7 +15,7 @@ import {
   type NumericType,
 } from '../../../../core/services/cmap/protocol.js';
 import type { KeyChange } from '../../../../core/services/cmap/key-trackers.js';
-import { typeOfKey } from '../../../../core/daemon/config/cmap-keys.js';
+import { typeOfKey } from '../../../../core/base/directives/cmap-keys.js';
 import {
   markReadOnlyKeys,
   replaceEntries,

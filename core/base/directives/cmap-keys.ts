@@ -1,5 +1,5 @@
-import { findDirective, type Directive } from './directives/index.js';
-import type { CmapType } from './model.js';
+import type { CmapType, Directive } from './directive.js';
+import { findDirective } from './index.js';
 
 /** Keys that exist only at run time. */
 const RUNTIME_TYPES: Readonly<Record<string, CmapType>> = {

@@ -1,5 +1,5 @@
-import type { ConfigStore } from '../store.js';
-import type { Directive, FieldValue } from './directive.js';
+import type { ConfigStore } from './store.js';
+import type { Directive, FieldValue } from '../../base/directives/directive.js';
 
 /** A value in the notation of the file. */
 export type SettingValue = string | number | bigint;

@@ -6,7 +6,7 @@ import {
   sizeText,
   type LimitSetting,
   type LimitedService,
-} from '../../../base/ais-limits.js';
+} from '../ais-limits.js';
 import { directivesOf, type DirectiveAt } from './directive.js';
 
 type LimitPath = {

@@ -9,8 +9,7 @@ import { RINGS_DIRECTIVES } from './rings.js';
 import { SATELLITES_DIRECTIVES, SATELLITE_DIRECTIVES } from './satellites.js';
 import { SYSTEM_DIRECTIVES } from './system.js';
 import { TOTEM_DIRECTIVES } from './totem.js';
-import { nearest } from '../../../base/nearest.js';
-import { normalizeName } from '../text/words.js';
+import { nearest, normalizeName } from '../nearest.js';
 
 export type { Directive } from './directive.js';
 

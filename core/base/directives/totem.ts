@@ -1,4 +1,4 @@
-import { parseDscp } from '../dscp.js';
+import { parseDscp } from './dscp.js';
 import { directivesOf } from './directive.js';
 
 const NO_RRP = 'Corosync 3 removed the redundant ring protocol (RRP) and ignores it too.';

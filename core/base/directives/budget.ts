@@ -1,5 +1,5 @@
-import { parseSize, sizeText } from '../../../base/ais-limits.js';
-import { BUDGET_BYTES, MAP_BUDGET, serviceBudget } from '../../../base/budget-settings.js';
+import { parseSize, sizeText } from '../ais-limits.js';
+import { BUDGET_BYTES, MAP_BUDGET, serviceBudget } from '../budget-settings.js';
 import type { DirectiveAt } from './directive.js';
 
 const { min, max } = BUDGET_BYTES;

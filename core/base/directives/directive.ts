@@ -1,4 +1,5 @@
-import type { CmapType } from '../model.js';
+/** Types of cmap values a configuration can hold. */
+export type CmapType = 'u8' | 'u16' | 'u32' | 'u64' | 'i32' | 'str';
 
 export type DirectiveStatus =
   /** Behaves as in Corosync. */
