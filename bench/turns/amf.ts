@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { MAX_COMPONENTS } from '../../plugins/amf/configuration/limits.js';
-import { Operations as Amf, change } from '../../plugins/amf/operations.js';
+import { Operations as Amf, change } from '../../plugins/amf/protocol.js';
 import { AdminOperation } from '../../plugins/amf/states.js';
 import type { Caller } from './caller.js';
 import { fenceDevice } from './fence.js';

@@ -6,7 +6,7 @@ import {
   MAX_BATCH,
   PART_BYTES,
   SectionsChosen,
-} from '../../plugins/ckpt/operations.js';
+} from '../../plugins/ckpt/protocol.js';
 import type { Caller } from './caller.js';
 import { DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times, until, type Scenario } from './row.js';
 

@@ -1,6 +1,6 @@
 import { CmanClient } from '../../plugins/cman/client.js';
-import { Operations as Fence } from '../../plugins/fence/operations.js';
-import { Operations as Manager, NodeOperations } from '../../plugins/rgmanager/operations.js';
+import { Operations as Fence } from '../../plugins/fence/protocol.js';
+import { Operations as Manager, NodeOperations } from '../../plugins/rgmanager/protocol.js';
 import type { RequestResult } from '../../plugins/rgmanager/types.js';
 import type { Caller } from './caller.js';
 import { fenceDevice } from './fence.js';

@@ -10,7 +10,7 @@ import { openQuorum } from '../../core/services/quorum/client/index.js';
 import { openVotequorum } from '../../core/services/votequorum/client/index.js';
 import { requestMessage } from '../../core/client/protocol/client-message.js';
 import { DATA_LIMIT, GROUP_LIMIT } from '../../core/services/evs/protocol.js';
-import { Operations as Clm } from '../../plugins/clm/operations.js';
+import { Operations as Clm } from '../../plugins/clm/protocol.js';
 import { AT_ONCE, MEMBERSHIP, atOnce, fill, ignored, range, row, times, type Row, type Scenario } from './row.js';
 import type { Rig } from './rig.js';
 import { sendZeroCopy } from './zero-copy.js';

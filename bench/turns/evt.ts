@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { AIS_LIMITS, OVERHEAD_BYTES } from '../../core/base/ais-limits.js';
-import { FilterType, Limits, Operations as Evt } from '../../plugins/evt/operations.js';
+import { FilterType, Limits, Operations as Evt } from '../../plugins/evt/protocol.js';
 import type { Caller } from './caller.js';
 import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times, type Scenario } from './row.js';
 

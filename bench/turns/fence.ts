@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Operations as Fence } from '../../plugins/fence/operations.js';
+import { Operations as Fence } from '../../plugins/fence/protocol.js';
 import type { FencedBy } from '../../plugins/fence/domain/state.js';
 import type { FenceStatus } from '../../plugins/fence/status.js';
 import type { Caller } from './caller.js';

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { AIS_LIMITS } from '../../core/base/ais-limits.js';
-import { LockFlags, LockMode, Operations as Lck } from '../../plugins/lck/operations.js';
+import { LockFlags, LockMode, Operations as Lck } from '../../plugins/lck/protocol.js';
 import type { Caller } from './caller.js';
 import {
   AT_ONCE,

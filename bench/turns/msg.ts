@@ -1,6 +1,6 @@
 import { AIS_LIMITS } from '../../core/base/ais-limits.js';
 import { Content } from '../../plugins/msg/messages.proto.js';
-import { GroupPolicy, MAX_MESSAGE_BYTES, Operations as Msg, OpenFlags } from '../../plugins/msg/operations.js';
+import { GroupPolicy, MAX_MESSAGE_BYTES, Operations as Msg, OpenFlags } from '../../plugins/msg/protocol.js';
 import { filled, type Caller } from './caller.js';
 import {
   AT_ONCE,

@@ -1,6 +1,6 @@
 import { CsError, LATER, ReplicatedEngine, SaError, speaksFor } from 'chorale/sdk';
 import type { Branch, OwnerId, PluginContext, ReplyTo } from 'chorale/sdk';
-import { Operations, SERVICE, wanted } from './operations.js';
+import { Operations, SERVICE, wanted } from './protocol.js';
 
 interface State {
   line: ReplyTo[];

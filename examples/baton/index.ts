@@ -1,7 +1,7 @@
 import { AisHandle, AisLibrary, B_01_01, SA_TIME_END, daemonBindings, definePlugin } from 'chorale/sdk';
 import type { LibraryOptions, SaTime, Session } from 'chorale/sdk';
 import { BatonEngine } from './engine.js';
-import { Operations, SERVICE, wanted } from './operations.js';
+import { Operations, SERVICE, wanted } from './protocol.js';
 
 interface Callbacks {
   batonWanted(name: string): void;

@@ -14,7 +14,7 @@ export async function filesOf(service: string): Promise<ReadonlyMap<string, stri
   const { header, source } = generateC(proto, `${folder}/messages.proto`, service);
   const load = async (file: string): Promise<object> =>
     (await import(pathToFileURL(resolve(ROOT, folder, file)).href)) as object;
-  const operations = operationsOf(service, await load('operations.ts'), await load('messages.proto.ts'));
+  const operations = operationsOf(service, await load('protocol.ts'), await load('messages.proto.ts'));
   return new Map([
     [`${service}.h`, header],
     [`${service}.c`, source],
@@ -40,7 +40,7 @@ function operationsOf(service: string, declared: object, messages: object): stri
     .sort(([, a], [, b]) => a.id - b.id);
   const guard = `${service.toUpperCase()}_OPERATIONS_H`;
   return [
-    `/* Generated from plugins/${service}/operations.ts by "npm run generate". Do not edit. */`,
+    `/* Generated from plugins/${service}/protocol.ts by "npm run generate". Do not edit. */`,
     `#ifndef ${guard}`,
     `#define ${guard}`,
     '',

@@ -28,7 +28,7 @@ import {
   callback,
   change,
   protectionGroup,
-} from './operations.js';
+} from './protocol.js';
 import {
   GroupChange,
   HealthCheckInvocation,

@@ -5,7 +5,7 @@ import type { Component } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
 import { registered, registrable } from './model/registration.js';
 import type { NodeDuty } from './node/duty.js';
-import { Operations } from './operations.js';
+import { Operations } from './protocol.js';
 import { protectionGroupOf, type ProtectionGroups } from './protection-groups.js';
 import { RecommendedRecovery } from './states.js';
 

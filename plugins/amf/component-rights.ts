@@ -3,7 +3,7 @@ import { SaError } from 'chorale/sdk/library';
 import type { LocalCommands } from './local-commands.js';
 import type { Cluster, Component } from './model/entities.js';
 import type { NodeDuty } from './node/duty.js';
-import { Operations } from './operations.js';
+import { Operations } from './protocol.js';
 import { RecommendedRecovery } from './states.js';
 
 /** The calls of the AMF library. All other operations are for operators. */

@@ -10,7 +10,7 @@ import { nodeReferences } from './configuration/node-references.js';
 import { AmfEngine } from './engine.js';
 import { losses } from './losses.js';
 import { monitoring } from './monitoring.js';
-import { SERVICE } from './operations.js';
+import { SERVICE } from './protocol.js';
 import { storePlugin } from './storage/store.js';
 
 export * from './client.js';

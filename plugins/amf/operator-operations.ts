@@ -21,7 +21,7 @@ import { Instance, Unit } from './model/entities.js';
 import { assertUnfrozen } from './model/freeze.js';
 import type { AmfModel } from './model/index.js';
 import type { NodeDuty } from './node/duty.js';
-import { Operations } from './operations.js';
+import { Operations } from './protocol.js';
 import { isSameJson } from './reconfiguration.js';
 import type { AmfState } from './replicated-state.js';
 import { AdminOperation, HaState } from './states.js';

@@ -1,5 +1,5 @@
 import { invalid, isTime, type SaTime } from 'chorale/sdk/library';
-import { CreationFlags } from './operations.js';
+import { CreationFlags } from './protocol.js';
 
 /** SaCkptCheckpointCreationAttributesT. Sizes are bytes; `retentionDuration` nanoseconds. */
 export interface CreationAttributes {

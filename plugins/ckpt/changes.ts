@@ -1,7 +1,7 @@
 import { SaError, badHandle } from 'chorale/sdk/library';
 import type { Ckpt } from './client.js';
 import type { CkptCheckpoint } from './ckpt-checkpoint.js';
-import { Operations } from './operations.js';
+import { Operations } from './protocol.js';
 
 /** A section as it is after one or more changes. */
 export interface ChangedSection {

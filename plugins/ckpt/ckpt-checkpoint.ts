@@ -13,7 +13,7 @@ import {
 import { checkRetention, type CreationAttributes } from './attributes.js';
 import { CkptChanges } from './changes.js';
 import type { Ckpt } from './client.js';
-import { CreationFlags, OpenFlags, Operations, PART_BYTES, SectionsChosen } from './operations.js';
+import { CreationFlags, OpenFlags, Operations, PART_BYTES, SectionsChosen } from './protocol.js';
 import { fromWire } from './records.js';
 import { CkptSectionIteration } from './section-iteration.js';
 import {

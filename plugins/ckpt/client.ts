@@ -20,7 +20,7 @@ import { checkAttributes, type CreationAttributes } from './attributes.js';
 import { CkptCheckpoint } from './ckpt-checkpoint.js';
 import type { CkptSectionIteration } from './section-iteration.js';
 import type { OpenReply, OpenRequest } from './messages.proto.js';
-import { OpenFlags, Operations, PART_BYTES, SERVICE, changed, replaced } from './operations.js';
+import { OpenFlags, Operations, PART_BYTES, SERVICE, changed, replaced } from './protocol.js';
 import { toWire } from './records.js';
 import { checkOpenFlags } from './space.js';
 
@@ -40,7 +40,7 @@ export {
   SA_CKPT_GENERATED_SECTION_ID,
   SectionState,
   SectionsChosen,
-} from './operations.js';
+} from './protocol.js';
 
 /** SaCkptCallbacksT. `error` is undefined for SA_AIS_OK. */
 export interface CkptCallbacks {

@@ -2,7 +2,7 @@ import type { OwnerId } from 'chorale/sdk/engine';
 import { keyBytes } from 'chorale/sdk/library';
 import type { Checkpoint } from './checkpoint.js';
 import type { SectionChange } from './messages.proto.js';
-import { MAX_BATCH, PART_BYTES } from './operations.js';
+import { MAX_BATCH, PART_BYTES } from './protocol.js';
 import type { Section } from './section.js';
 
 /** Beyond this much memory for the ids of deleted sections, a follower is reset. The checkpoint bounds the other ids. */

@@ -7,7 +7,7 @@
 import { definePlugin } from 'chorale/sdk/engine';
 import { CkptEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
-import { SERVICE } from './operations.js';
+import { SERVICE } from './protocol.js';
 
 export * from './client.js';
 

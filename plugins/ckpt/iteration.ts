@@ -1,6 +1,6 @@
 import { keyBytes } from 'chorale/sdk/library';
 import type { Descriptor, NextReply } from './messages.proto.js';
-import { MAX_BATCH, PART_BYTES } from './operations.js';
+import { MAX_BATCH, PART_BYTES } from './protocol.js';
 import type { Section } from './section.js';
 
 /** The daemon's side of an iteration over sections. */

@@ -3,7 +3,7 @@ import { SaError } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { concatInSteps, lengthOf } from './copy.js';
 import { Iteration } from './iteration.js';
-import { PART_BYTES } from './operations.js';
+import { PART_BYTES } from './protocol.js';
 
 interface Reader {
   readonly iterations: Map<number, Iteration>;

@@ -3,7 +3,7 @@ import { keyBytes, nameKey } from 'chorale/sdk/library';
 import { Checkpoint, idKey } from './checkpoint.js';
 import { StateRecord, type Attributes, type SectionRecord } from './messages.proto.js';
 import type { CreationAttributes } from './attributes.js';
-import { PART_BYTES } from './operations.js';
+import { PART_BYTES } from './protocol.js';
 import { SavedSections } from './saved-sections.js';
 import { Section } from './section.js';
 import type { CheckpointSpace } from './space.js';

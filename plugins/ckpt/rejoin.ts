@@ -2,7 +2,7 @@ import { openKey, type Expiries } from 'chorale/sdk/engine';
 import type { RejoinRules } from 'chorale/sdk/internal';
 import { attempt, nameKey } from 'chorale/sdk/library';
 import type { Open } from './checkpoint.js';
-import { Operations } from './operations.js';
+import { Operations } from './protocol.js';
 import type { CheckpointSpace } from './space.js';
 
 /** In place of the flags of a handle, which are never 0. */

@@ -2,7 +2,7 @@ import type { Client, OwnerId } from 'chorale/sdk/engine';
 import { checkNameRight, type HandleRights } from 'chorale/sdk/internal';
 import { keyBytes } from 'chorale/sdk/library';
 import type { NameRequest, OpenRequest, RetentionRequest } from './messages.proto.js';
-import { OpenFlags, Operations } from './operations.js';
+import { OpenFlags, Operations } from './protocol.js';
 import type { CheckpointSpace } from './space.js';
 
 /** Throws ERR_ACCESS unless the client may make this ordered request. The flags of a handle limit all other calls. */

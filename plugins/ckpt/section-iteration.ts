@@ -2,7 +2,7 @@ import { badHandle, type SaTime } from 'chorale/sdk/library';
 import type { Ckpt } from './client.js';
 import type { CkptCheckpoint } from './ckpt-checkpoint.js';
 import type { Descriptor } from './messages.proto.js';
-import { MAX_BATCH, Operations, SectionState } from './operations.js';
+import { MAX_BATCH, Operations, SectionState } from './protocol.js';
 
 /** SaCkptSectionDescriptorT. */
 export interface SectionDescriptor {

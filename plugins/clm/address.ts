@@ -1,5 +1,5 @@
 import { ipBytes } from 'chorale/sdk/engine';
-import { AddressFamily } from './operations.js';
+import { AddressFamily } from './protocol.js';
 
 /** SaClmNodeAddressT. */
 export interface NodeAddress {

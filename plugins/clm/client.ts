@@ -16,11 +16,11 @@ import {
 } from 'chorale/sdk/library';
 import type { NodeAddress } from './address.js';
 import type { Member, Transition, View } from './messages.proto.js';
-import { ClusterChange, LOCAL_NODE_ID, Operations, SERVICE, transition, type AddressFamily } from './operations.js';
+import { ClusterChange, LOCAL_NODE_ID, Operations, SERVICE, transition, type AddressFamily } from './protocol.js';
 
 export { TrackFlags } from 'chorale/sdk/library';
 export type { NodeAddress } from './address.js';
-export { AddressFamily, ClusterChange } from './operations.js';
+export { AddressFamily, ClusterChange } from './protocol.js';
 
 /** SA_CLM_LOCAL_NODE_ID: the node of the calling process. */
 export const SA_CLM_LOCAL_NODE_ID = LOCAL_NODE_ID;

@@ -2,7 +2,7 @@ import { ReplicatedEngine, type Activation, type Branch, type OwnerId, type Plug
 import { invalid } from 'chorale/sdk/library';
 import { parseAddress } from './address.js';
 import { Announcement, View, type Member } from './messages.proto.js';
-import { ClusterChange, LOCAL_NODE_ID, Operations, SERVICE, transition } from './operations.js';
+import { ClusterChange, LOCAL_NODE_ID, Operations, SERVICE, transition } from './protocol.js';
 
 type Members = ReadonlyMap<number, Member>;
 

@@ -35,7 +35,7 @@ import {
   SA_EVT_HIGHEST_PRIORITY,
   SA_EVT_LOST_EVENT,
   SERVICE,
-} from './operations.js';
+} from './protocol.js';
 import { Receipts } from './receipts.js';
 
 export { EvtChannel } from './event-channel.js';
@@ -52,7 +52,7 @@ export {
   SA_EVT_HIGHEST_PRIORITY,
   SA_EVT_LOST_EVENT,
   SA_EVT_LOWEST_PRIORITY,
-} from './operations.js';
+} from './protocol.js';
 
 /** SaEvtCallbacksT. `error` is undefined for SA_AIS_OK. */
 export interface EvtCallbacks {

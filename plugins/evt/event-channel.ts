@@ -1,7 +1,7 @@
 import { SaError, badHandle, invalid } from 'chorale/sdk/library';
 import type { Evt } from './client.js';
 import { EvtEvent } from './event.js';
-import { ChannelOpenFlags, FilterType, LAST_RESERVED_EVENT_ID, Limits } from './operations.js';
+import { ChannelOpenFlags, FilterType, LAST_RESERVED_EVENT_ID, Limits } from './protocol.js';
 import type { Filter } from './messages.proto.js';
 import { patternBytes } from './pattern.js';
 

@@ -4,7 +4,7 @@ import { SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
 import { Channel, bytesOf, eachInSteps } from './channel.js';
 import { EventIds } from './event-ids.js';
 import { PublishedEvent, StateRecord, type OpenRequest, type PublishRequest } from './messages.proto.js';
-import { ChannelOpenFlags, LAST_RESERVED_EVENT_ID, Limits } from './operations.js';
+import { ChannelOpenFlags, LAST_RESERVED_EVENT_ID, Limits } from './protocol.js';
 
 /** Lets the engine run the retention timers. */
 export interface RetentionListener {

@@ -15,7 +15,7 @@ import {
 import type { Evt } from './client.js';
 import type { EvtChannel } from './event-channel.js';
 import type { PublishedEvent } from './messages.proto.js';
-import { Limits, SA_EVT_EVENTID_NONE, SA_EVT_HIGHEST_PRIORITY, SA_EVT_LOWEST_PRIORITY } from './operations.js';
+import { Limits, SA_EVT_EVENTID_NONE, SA_EVT_HIGHEST_PRIORITY, SA_EVT_LOWEST_PRIORITY } from './protocol.js';
 import { patternBytes } from './pattern.js';
 
 /** The input of `attributesSet`. Omitted or null patterns and publisher name are left unchanged. */

@@ -1,5 +1,5 @@
 import type { Filter } from './messages.proto.js';
-import { FilterType } from './operations.js';
+import { FilterType } from './protocol.js';
 
 /** The events that a subscription asks for. */
 export interface Selection {

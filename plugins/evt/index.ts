@@ -6,7 +6,7 @@
  */
 import { definePlugin, withWarnings, type PluginMonitoring } from 'chorale/sdk/engine';
 import { EvtEngine } from './engine.js';
-import { SERVICE } from './operations.js';
+import { SERVICE } from './protocol.js';
 
 export * from './client.js';
 

@@ -1,5 +1,5 @@
 import { SaError, invalid, toBytes } from 'chorale/sdk/library';
-import { Limits } from './operations.js';
+import { Limits } from './protocol.js';
 
 /** The bytes of a pattern or filter, copied. Throws ERR_INVALID_PARAM. */
 export function patternBytes(pattern: string | Uint8Array): Uint8Array {

@@ -2,7 +2,7 @@ import type { RejoinRules } from 'chorale/sdk/internal';
 import { attempt } from 'chorale/sdk/library';
 import type { Channel } from './channel.js';
 import type { EventSpace } from './event-space.js';
-import { Operations } from './operations.js';
+import { Operations } from './protocol.js';
 
 const { open, close, subscribe, unsubscribe } = Operations;
 

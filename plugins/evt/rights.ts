@@ -3,7 +3,7 @@ import { checkNameRight, type HandleRights } from 'chorale/sdk/internal';
 import { keyBytes } from 'chorale/sdk/library';
 import type { EventSpace } from './event-space.js';
 import type { ClearRequest, OpenRequest, UnlinkRequest } from './messages.proto.js';
-import { ChannelOpenFlags, Operations } from './operations.js';
+import { ChannelOpenFlags, Operations } from './protocol.js';
 
 /** Throws ERR_ACCESS unless the client may make this ordered request. The flags of a handle limit all other calls. */
 export function checkRights(

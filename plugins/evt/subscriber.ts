@@ -1,6 +1,6 @@
 import type { Clock, OwnerId, Steps } from 'chorale/sdk/engine';
 import type { Taken } from './messages.proto.js';
-import { SA_EVT_LOWEST_PRIORITY } from './operations.js';
+import { SA_EVT_LOWEST_PRIORITY } from './protocol.js';
 import type { Selection } from './filter.js';
 
 /** The flow control window: maximum undispatched events sent to a subscriber, per priority. */

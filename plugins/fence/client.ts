@@ -9,7 +9,7 @@ import {
 } from 'chorale/sdk/library';
 import type { Port } from './agents/plugs.js';
 import type { PortStatus } from './agents/queries.js';
-import { Operations, SERVICE, event } from './operations.js';
+import { Operations, SERVICE, event } from './protocol.js';
 import type { FenceEvent } from './domain/state.js';
 import type { FenceNodeStatus, FenceStatus } from './status.js';
 

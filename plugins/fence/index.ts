@@ -9,7 +9,7 @@ import { sourceOf } from './configuration/source.js';
 import { FenceEngine } from './engine.js';
 import { losses } from './losses.js';
 import { monitoring } from './monitoring.js';
-import { SERVICE } from './operations.js';
+import { SERVICE } from './protocol.js';
 import { refuseBesideFenced } from './node/other-fencers.js';
 
 export * from './client.js';

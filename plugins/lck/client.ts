@@ -31,10 +31,10 @@ import {
   lease,
   stripped,
   waiter,
-} from './operations.js';
+} from './protocol.js';
 
 export { LckResource } from './lock-resource.js';
-export { LimitId, LockFlags, LockMode, LockOptions, LockStatus, ResourceOpenFlags } from './operations.js';
+export { LimitId, LockFlags, LockMode, LockOptions, LockStatus, ResourceOpenFlags } from './protocol.js';
 
 /** SaLckCallbacksT. `error` is undefined for SA_AIS_OK. */
 export interface LckCallbacks {

@@ -1,4 +1,4 @@
-import { LockMode } from './operations.js';
+import { LockMode } from './protocol.js';
 import type { Resource } from './resource.js';
 
 /** A wait-for graph. Its numbered vertices are processes and positions in the lock queues. */

@@ -1,6 +1,6 @@
 import { badHandle, type SaTime } from 'chorale/sdk/library';
 import type { Lck, LockCall } from './client.js';
-import type { LockMode } from './operations.js';
+import type { LockMode } from './protocol.js';
 
 /** A lock resource that a library handle has open (SaLckResourceHandleT). Methods reject with an SaError. */
 export class LckResource {

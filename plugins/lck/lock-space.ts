@@ -4,7 +4,7 @@ import { SaError, invalid, nameKey } from 'chorale/sdk/library';
 import { inCycles } from './cycles.js';
 import { closesCycle } from './deadlock.js';
 import type { LockRequest, OpenRequest } from './messages.proto.js';
-import { LockFlags, LockMode, LockStatus } from './operations.js';
+import { LockFlags, LockMode, LockStatus } from './protocol.js';
 import { Resource, conflict, lockKey, mayBeOrphan, type Lock, type Open, type Place } from './resource.js';
 
 const MAX_PROCESS_LENGTH = 64;

@@ -1,7 +1,7 @@
 import { nodeOfOwner, openKey, withWarnings, type ListedProcess, type PluginMonitoring } from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
 import type { LckEngine } from './engine.js';
-import { LockMode } from './operations.js';
+import { LockMode } from './protocol.js';
 import type { Lock, Resource } from './resource.js';
 
 export const monitoring: PluginMonitoring<LckEngine> = {

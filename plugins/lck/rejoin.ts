@@ -2,7 +2,7 @@ import type { RejoinRules } from 'chorale/sdk/internal';
 import { attempt, keyBytes } from 'chorale/sdk/library';
 import type { LockSpace } from './lock-space.js';
 import type { OpenRequest } from './messages.proto.js';
-import { Operations } from './operations.js';
+import { Operations } from './protocol.js';
 
 /** The client holds or awaits a lock, which the others have released or cancelled. */
 const HAS_LOCK = 1;

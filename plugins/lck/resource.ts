@@ -1,7 +1,7 @@
 import { openKey } from 'chorale/sdk/engine';
 import { nameKey } from 'chorale/sdk/library';
 import { ResourceRecord, type LockRecord, type OpenRecord } from './messages.proto.js';
-import { LockFlags, LockMode } from './operations.js';
+import { LockFlags, LockMode } from './protocol.js';
 
 /** A granted lock, an orphan or a pending request. The client assigns its number. */
 export type Lock = LockRecord;

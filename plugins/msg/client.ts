@@ -53,7 +53,7 @@ import {
   lost,
   received,
   revoked,
-} from './operations.js';
+} from './protocol.js';
 import type { MsgCallbacks, QueueStatus, SendReceiveResult } from './types.js';
 
 export { TrackFlags } from 'chorale/sdk/library';
@@ -79,7 +79,7 @@ export {
   MessagePriority,
   OpenFlags,
   SendingState,
-} from './operations.js';
+} from './protocol.js';
 
 const QUEUE = new HandleType<MsgQueue>('message queue');
 

@@ -1,7 +1,7 @@
 import type { SaName, TrackBuffer, TrackMode } from 'chorale/sdk/library';
 import { nameOf } from './message.js';
 import type { GroupChanged, GroupView } from './messages.proto.js';
-import { GroupChange, SendingState, type GroupPolicy } from './operations.js';
+import { GroupChange, SendingState, type GroupPolicy } from './protocol.js';
 
 /** SaMsgQueueGroupMemberT. */
 export interface QueueGroupMember {

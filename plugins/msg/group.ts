@@ -2,7 +2,7 @@ import { nodeOfOwner } from 'chorale/sdk/engine';
 import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
 import { SaError } from 'chorale/sdk/library';
 import type { Content } from './messages.proto.js';
-import { GroupPolicy } from './operations.js';
+import { GroupPolicy } from './protocol.js';
 import type { Queue } from './queue.js';
 
 export class Group {

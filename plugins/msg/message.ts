@@ -13,7 +13,7 @@ import {
   type SaTime,
 } from 'chorale/sdk/library';
 import type { Attributes, Content, MessageRecord } from './messages.proto.js';
-import { CreationFlags, MAX_MESSAGE_BYTES, MessagePriority, PRIORITIES } from './operations.js';
+import { CreationFlags, MAX_MESSAGE_BYTES, MessagePriority, PRIORITIES } from './protocol.js';
 
 /** SaMsgMessageT, as passed by a sender. */
 export interface MsgMessage {

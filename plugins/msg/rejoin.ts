@@ -1,5 +1,5 @@
 import type { RejoinRules } from 'chorale/sdk/internal';
-import { Operations } from './operations.js';
+import { Operations } from './protocol.js';
 import type { MsgListener, MsgSpace } from './space.js';
 
 /** The client has unconfirmed messages or awaits a reply, and the others have settled those without it. */

@@ -2,7 +2,7 @@ import type { Client } from 'chorale/sdk/engine';
 import { checkNameRight } from 'chorale/sdk/internal';
 import { SaError, keyBytes } from 'chorale/sdk/library';
 import type { ReplyRequest } from './messages.proto.js';
-import { Operations } from './operations.js';
+import { Operations } from './protocol.js';
 import type { RequestQueues } from './request-queues.js';
 
 /** The fields by which requests name queues and groups. */

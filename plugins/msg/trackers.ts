@@ -2,7 +2,7 @@ import { keyBytes } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import type { Group } from './group.js';
 import type { GroupChanged } from './messages.proto.js';
-import { GroupChange } from './operations.js';
+import { GroupChange } from './protocol.js';
 
 interface Tracked {
   readonly owners: Set<OwnerId>;

@@ -2,7 +2,7 @@ import type { SaError, SaName, SaTime } from 'chorale/sdk/library';
 import type { QueueGroupNotificationBuffer } from './group-tracking.js';
 import type { ReceivedMessage } from './message.js';
 import type { MsgQueue } from './msg-queue.js';
-import type { SendingState } from './operations.js';
+import type { SendingState } from './protocol.js';
 
 /** SaMsgCallbacksT. `error` is undefined for SA_AIS_OK. */
 export interface MsgCallbacks {

@@ -7,7 +7,7 @@ import {
   type LibraryOptions,
   type Session,
 } from 'chorale/sdk/library';
-import { Operations, SERVICE, event } from './operations.js';
+import { Operations, SERVICE, event } from './protocol.js';
 import {
   fullNameOf,
   type Explanation,

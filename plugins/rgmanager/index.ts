@@ -13,7 +13,7 @@ import { ManagerEngine, type Environment } from './engine.js';
 import { losses } from './losses.js';
 import { monitoring } from './monitoring.js';
 import { LocalRunner } from './node/runner.js';
-import { SERVICE } from './operations.js';
+import { SERVICE } from './protocol.js';
 import { refuseBesideOriginal } from './original.js';
 
 export * from './client.js';

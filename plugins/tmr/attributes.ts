@@ -1,5 +1,5 @@
 import { SA_TIME_END, invalid, isTime, type SaTime } from 'chorale/sdk/library';
-import { TimeType } from './operations.js';
+import { TimeType } from './protocol.js';
 
 /** SaTmrTimerAttributesT. */
 export interface TimerAttributes {

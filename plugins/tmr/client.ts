@@ -13,10 +13,10 @@ import {
   type Session,
 } from 'chorale/sdk/library';
 import { checkedAttributes, type TimerAttributes } from './attributes.js';
-import { SERVICE } from './operations.js';
+import { SERVICE } from './protocol.js';
 import { Timers, type RunningTimer } from './timers.js';
 
-export { TimeType } from './operations.js';
+export { TimeType } from './protocol.js';
 export type { TimerAttributes } from './attributes.js';
 
 /** SaTmrCallbacksT. */

@@ -1,5 +1,5 @@
 import type { Client, PluginContext, ServiceEngine } from 'chorale/sdk/engine';
-import { SERVICE } from './operations.js';
+import { SERVICE } from './protocol.js';
 
 /**
  * The Timer Service engine. Timers run in the client processes, so it has no requests and no replicated state. It only tracks the

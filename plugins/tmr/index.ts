@@ -6,7 +6,7 @@
  */
 import { definePlugin } from 'chorale/sdk/engine';
 import { TmrEngine } from './engine.js';
-import { SERVICE } from './operations.js';
+import { SERVICE } from './protocol.js';
 
 export * from './client.js';
 

@@ -2,7 +2,7 @@ import { SaError, fromMilliseconds, invalid, type SaTime } from 'chorale/sdk/lib
 import type { Clock, Timer } from 'chorale/sdk/engine';
 import type { TimerAttributes } from './attributes.js';
 import { Deadlines, type Deadline } from './deadlines.js';
-import { TimeType } from './operations.js';
+import { TimeType } from './protocol.js';
 
 /** The interval at which the wall clock is checked for steps while an ABSOLUTE timer runs. */
 const WALL_CLOCK_POLL_MS = 1000;

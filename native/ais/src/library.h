@@ -119,7 +119,7 @@ SaAisErrorT handle_close(const struct kind *kind, SaUint64T handle);
 
 /* ---- Sessions: library handles ---- */
 
-/* A notice of the plugin's operations.ts. `take` is called with the lock; the message is valid until it returns. */
+/* A notice of the plugin's protocol.ts. `take` is called with the lock; the message is valid until it returns. */
 struct notice {
     uint32_t id;
     const struct proto_type *type;
@@ -196,7 +196,7 @@ void session_abandon(struct session *session);
 
 /* ---- Calls: all with the lock ---- */
 
-/* An operation of the plugin's operations.ts. A NULL type stands for a message without fields. */
+/* An operation of the plugin's protocol.ts. A NULL type stands for a message without fields. */
 struct operation {
     uint32_t id;
     const struct proto_type *request;

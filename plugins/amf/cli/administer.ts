@@ -10,7 +10,7 @@ import {
 } from 'chorale/sdk/cli';
 import { SaError } from 'chorale/sdk/library';
 import { AdminOperation, type AmfTree } from '../index.js';
-import { Operations } from '../operations.js';
+import { Operations } from '../protocol.js';
 import { notStored } from './edit.js';
 import { entityOf, shortOf } from './names.js';
 import { openAmf, retried, type OpenAmf } from './open.js';

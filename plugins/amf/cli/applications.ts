@@ -9,7 +9,7 @@ import {
   type JsonOption,
 } from 'chorale/sdk/cli';
 import { Document } from '../configuration/document.js';
-import { Operations } from '../operations.js';
+import { Operations } from '../protocol.js';
 import { add, type AddOptions } from './add.js';
 import { editConfiguration, groupsIn, type Current, type Edit, type EditOptions } from './edit.js';
 import { shortOf } from './names.js';

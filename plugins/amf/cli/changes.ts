@@ -5,7 +5,7 @@ import { changedParts, differencesOf } from '../configuration/differences.js';
 import { Document } from '../configuration/document.js';
 import { readForNodes } from '../configuration/index.js';
 import type { AmfTree } from '../index.js';
-import { Operations } from '../operations.js';
+import { Operations } from '../protocol.js';
 import { isSameJson } from '../reconfiguration.js';
 import { textsAround, withoutPatch, type StoredChange } from '../storage/changes.js';
 import { FILE, assertInactiveElsewhere, editConfiguration, type Current, type Edit, type EditOptions } from './edit.js';

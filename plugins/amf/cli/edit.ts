@@ -7,7 +7,7 @@ import { readForNodes } from '../configuration/index.js';
 import type { ClusterConfiguration, GroupConfiguration } from '../configuration/types.js';
 import type { AmfTree } from '../index.js';
 import type { ChangeNote, Editable, Findings, NodeFindings, TrialRequest, TrialState } from '../messages.proto.js';
-import { Operations } from '../operations.js';
+import { Operations } from '../protocol.js';
 import { activeElsewhere, misspeltParameters, type RunChecks } from './checks.js';
 import { openAmf, retried, type OpenAmf } from './open.js';
 import { applicationIn, assertPassed, assertStopped, nodesOf, untilGone, untilTried } from './outcome.js';

@@ -1,6 +1,6 @@
 import { applicationsWithPasswords } from '../configuration/masks.js';
 import type { ClusterConfiguration } from '../configuration/types.js';
-import { Operations } from '../operations.js';
+import { Operations } from '../protocol.js';
 import type { OpenAmf } from './open.js';
 
 /** Warns if the configuration has passwords that a member's flight recorder would store. */

@@ -22,7 +22,7 @@ import { hasMaskedPassword } from '../configuration/masks.js';
 import { withHostsOfNodes, withoutOtherSections } from '../configuration/text.js';
 import { configurationSchema } from '../index.js';
 import type { ChangeNote, Editable } from '../messages.proto.js';
-import { Operations } from '../operations.js';
+import { Operations } from '../protocol.js';
 import { addOperations } from './administer.js';
 import { addApplicationCommands } from './applications.js';
 import { changes } from './changes.js';

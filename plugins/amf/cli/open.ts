@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AisLibrary, B_01_01, SaError, daemonBindings, type ConnectOptions, type Operation } from 'chorale/sdk/library';
 import { Amf, type AmfCallbacks } from '../client.js';
-import { SERVICE } from '../operations.js';
+import { SERVICE } from '../protocol.js';
 
 const RETRY_MS = 100;
 const PATIENCE_MS = 30_000;

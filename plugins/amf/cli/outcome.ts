@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError, printable, type CommandContext } from 'chorale/sdk/cli';
 import type { AmfTree } from '../index.js';
 import type { TrialRequest } from '../messages.proto.js';
-import { Operations } from '../operations.js';
+import { Operations } from '../protocol.js';
 import { shortOf } from './names.js';
 import { retried, type OpenAmf } from './open.js';
 import { failed } from './stack.js';

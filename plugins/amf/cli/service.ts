@@ -1,6 +1,6 @@
 import { CommandError, editClusterConfig, withControl, type CommandContext, type ConfigText } from 'chorale/sdk/cli';
 import { sectionsAt, valueIn } from 'chorale/sdk/engine';
-import { SERVICE } from '../operations.js';
+import { SERVICE } from '../protocol.js';
 
 const NAMES: readonly unknown[] = ['chorale/amf', 'openais_amf'];
 

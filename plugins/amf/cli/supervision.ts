@@ -11,7 +11,7 @@ import {
   type Style,
 } from 'chorale/sdk/cli';
 import type { AmfTree } from '../index.js';
-import { Operations } from '../operations.js';
+import { Operations } from '../protocol.js';
 import type { ApplicationEvent } from '../supervision/history.js';
 import { notStored } from './edit.js';
 import { entityOf, shortOf } from './names.js';

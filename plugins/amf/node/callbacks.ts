@@ -4,7 +4,7 @@ import type { Callback } from '../messages.proto.js';
 import type { Component } from '../model/entities.js';
 import { proxyOf } from '../model/proxies.js';
 import type { Call, Order } from '../model/records.js';
-import { CallbackKind } from '../operations.js';
+import { CallbackKind } from '../protocol.js';
 import { CsiFlags, HaState } from '../states.js';
 import type { Backoff } from './backoff.js';
 

@@ -2,7 +2,7 @@ import type { Clock, OwnerId, Timer } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Callback, HealthCheck } from '../messages.proto.js';
 import type { HealthCheckConfiguration } from '../configuration/types.js';
-import { CallbackKind, FIRST_OWN_INVOCATION } from '../operations.js';
+import { CallbackKind, FIRST_OWN_INVOCATION } from '../protocol.js';
 import { HealthCheckInvocation } from '../states.js';
 
 interface Check {

@@ -2,7 +2,7 @@ import { History } from 'chorale/sdk/internal';
 import type { Application, Component, Unit } from '../model/entities.js';
 import { workersOf } from '../model/work-state.js';
 import { nodelistOf } from '../nodelist.js';
-import { Operations } from '../operations.js';
+import { Operations } from '../protocol.js';
 import { isWanted } from '../outages.js';
 import type { Replica } from '../replica.js';
 

@@ -2,7 +2,7 @@ import { LATER, assertFromNode, runOfOwner, type PluginContext } from 'chorale/s
 import { SaError, type Nothing, type Operation } from 'chorale/sdk/library';
 import { basisOf } from './quorum-guard.js';
 import type { LocalNode } from '../node/local-node.js';
-import { NodeOperations, Operations } from '../operations.js';
+import { NodeOperations, Operations } from '../protocol.js';
 import type { Report } from './reports.js';
 import type { DomainHandler, OperationServer } from '../server.js';
 

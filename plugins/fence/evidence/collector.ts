@@ -7,7 +7,7 @@ import { portStateOf } from '../agents/output.js';
 import type { ConfiguredNode, DeviceUse } from '../configuration/types.js';
 import type { Dependencies } from '../node/dependencies.js';
 import type { Cause, Domain } from '../domain/domain.js';
-import { NodeOperations } from '../operations.js';
+import { NodeOperations } from '../protocol.js';
 import { withStatusListener } from './checks.js';
 import { EvidenceFile } from './file.js';
 import { LOST, PRESUMED, UNKNOWN, keyOf, type Entries, type EvidenceTable } from './table.js';

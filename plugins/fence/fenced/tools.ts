@@ -9,7 +9,7 @@ import {
 } from 'chorale/sdk/engine';
 import type { ConfiguredNode } from '../configuration/types.js';
 import type { LocalNode } from '../node/local-node.js';
-import { NodeOperations } from '../operations.js';
+import { NodeOperations } from '../protocol.js';
 import { runDirectoryOf } from '../node/other-fencers.js';
 import type { OperationServer } from '../server.js';
 import { Command, replyTo, requestIn, type Request } from './protocol.js';

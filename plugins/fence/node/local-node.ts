@@ -18,7 +18,7 @@ import { EvidenceCollector } from '../evidence/collector.js';
 import { Executor } from '../power/executor.js';
 import { LastRun } from './last-run.js';
 import type { Announcement, Membership } from '../messages.proto.js';
-import { NodeOperations } from '../operations.js';
+import { NodeOperations } from '../protocol.js';
 import { otherFencersOf } from './other-fencers.js';
 import { OwnWork } from './own-work.js';
 import { obstacleWithout } from '../domain/quorum-guard.js';

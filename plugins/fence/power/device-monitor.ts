@@ -2,7 +2,7 @@ import type { AgentWork } from '../agents/agents.js';
 import { fencingUsesOf } from '../agents/arguments.js';
 import { monitorDevice } from '../agents/queries.js';
 import type { Dependencies } from '../node/dependencies.js';
-import { NodeOperations } from '../operations.js';
+import { NodeOperations } from '../protocol.js';
 
 /** A failing device is checked at least this often, so that its warning ends soon after the repair. */
 const MAX_RECHECK_MS = 60_000;

@@ -4,7 +4,7 @@ import { unfenceNode, unfenceOtherNode } from '../agents/actions.js';
 import { checkNode, listPorts } from '../agents/queries.js';
 import type { ConfiguredNode } from '../configuration/types.js';
 import type { LocalNode } from '../node/local-node.js';
-import { NodeOperations, Operations } from '../operations.js';
+import { NodeOperations, Operations } from '../protocol.js';
 import type { OperationServer } from '../server.js';
 
 /** Serves the requests that run agents on the caller's node. Call the function returned after every change of the domain or of quorum. */

@@ -4,7 +4,7 @@ import { isFabric } from '../agents/fabric.js';
 import type { ConfiguredNode } from '../configuration/types.js';
 import { Delays, type DelayDependencies } from '../domain/delays.js';
 import type { Domain } from '../domain/domain.js';
-import { NodeOperations } from '../operations.js';
+import { NodeOperations } from '../protocol.js';
 import { OwnAttempts, type AttemptDependencies } from './own-attempts.js';
 import { Race } from './race.js';
 import type { Report } from '../domain/reports.js';

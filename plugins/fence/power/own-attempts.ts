@@ -5,7 +5,7 @@ import type { ConfiguredNode } from '../configuration/types.js';
 import type { Dependencies } from '../node/dependencies.js';
 import type { Domain } from '../domain/domain.js';
 import type { MethodGate } from '../evidence/checks.js';
-import { NodeOperations } from '../operations.js';
+import { NodeOperations } from '../protocol.js';
 import { OrphanedCycles, type OrphanDependencies } from './orphaned-cycles.js';
 import { PowerRestorer } from './power-restorer.js';
 

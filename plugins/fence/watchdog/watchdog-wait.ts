@@ -1,7 +1,7 @@
 import type { Timer } from 'chorale/sdk/engine';
 import type { Dependencies } from '../node/dependencies.js';
 import type { Domain } from '../domain/domain.js';
-import { NodeOperations } from '../operations.js';
+import { NodeOperations } from '../protocol.js';
 import type { WatchdogQuorum } from './watchdog-quorum.js';
 
 /** The margin covers clocks that run at different rates, and the time that a reset takes. */

@@ -5,7 +5,7 @@ import { requestMessage, type Operation } from 'chorale/sdk';
 import clm from '../../../plugins/clm/index.js';
 import lck from '../../../plugins/lck/index.js';
 import type { LockRequest, OpenRequest, ResourceRequest, UnlockRequest } from '../../../plugins/lck/messages.proto.js';
-import { Operations } from '../../../plugins/lck/operations.js';
+import { Operations } from '../../../plugins/lck/protocol.js';
 import { RequestWriter } from '../../../core/client/protocol/operations.js';
 import { MinimalCluster } from '../../support/sim/minimal-cluster.js';
 import { registerPlugin } from './register.js';

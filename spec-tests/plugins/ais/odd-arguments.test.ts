@@ -8,7 +8,7 @@ import lck, { LckLibrary } from 'chorale/lck';
 import msg, { MsgLibrary, OpenFlags as MsgOpen } from 'chorale/msg';
 import tmr, { TmrLibrary } from 'chorale/tmr';
 import { RequestWriter, decodeEvent } from '../../../core/client/protocol/operations.js';
-import { Operations } from '../../../plugins/evt/operations.js';
+import { Operations } from '../../../plugins/evt/protocol.js';
 
 const SECOND = SA_TIME_ONE_SECOND;
 /** What types forbid, and programs in JavaScript do. */

@@ -3,7 +3,7 @@ import { maintenancePlugin } from '../../../core/services/maintenance/index.js';
 import { OpenAmf } from '../../../plugins/amf/cli/open.js';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import { AdminOperation, type AmfCallbacks } from '../../../plugins/amf/index.js';
-import { Operations } from '../../../plugins/amf/operations.js';
+import { Operations } from '../../../plugins/amf/protocol.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from '../../core/host/authority/quorum-device.js';
 import { votequorumPlugins } from '../../core/replication/durable/journal-cluster.js';

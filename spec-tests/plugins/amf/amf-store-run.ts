@@ -4,7 +4,7 @@ import { Random } from '../../../core/sdk/testing/random.js';
 import { OpenAmf } from '../../../plugins/amf/cli/open.js';
 import { Document } from '../../../plugins/amf/configuration/document.js';
 import amfPlugin, { AdminOperation, type AmfCallbacks } from '../../../plugins/amf/index.js';
-import { Operations } from '../../../plugins/amf/operations.js';
+import { Operations } from '../../../plugins/amf/protocol.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
 import { AgentMachine } from './agent-machine.js';
 import { quorumPlugins } from '../ais/quorum-plugins.js';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { MachineCluster } from '../../../core/sdk/testing/configured/cluster.js';
 import type { OpenAmf } from '../../../plugins/amf/cli/open.js';
 import { monitoring } from '../../../plugins/amf/monitoring.js';
-import { Operations } from '../../../plugins/amf/operations.js';
+import { Operations } from '../../../plugins/amf/protocol.js';
 import { amfOn, operatedCluster } from '../../core/features/management/operated-cluster.js';
 import { initFile } from '../../system/whole/files.js';
 

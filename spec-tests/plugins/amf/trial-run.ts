@@ -3,7 +3,7 @@ import { Random } from '../../../core/sdk/testing/random.js';
 import { OpenAmf } from '../../../plugins/amf/cli/open.js';
 import { Document } from '../../../plugins/amf/configuration/document.js';
 import { AdminOperation, type AmfCallbacks } from '../../../plugins/amf/index.js';
-import { Operations } from '../../../plugins/amf/operations.js';
+import { Operations } from '../../../plugins/amf/protocol.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
 import type { AgentMachine } from './agent-machine.js';
 import { FencedAgents } from './fenced-agents.js';

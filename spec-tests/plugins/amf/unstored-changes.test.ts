@@ -3,7 +3,7 @@ import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import { pluginsPart } from '../../../core/daemon/parts/reload.js';
 import type { MachineCluster } from '../../../core/sdk/testing/configured/cluster.js';
-import { Operations } from '../../../plugins/amf/operations.js';
+import { Operations } from '../../../plugins/amf/protocol.js';
 import { AdminOperation } from '../../../plugins/amf/states.js';
 import { amfOn, operatedCluster } from '../../core/features/management/operated-cluster.js';
 import { initFile } from '../../system/whole/files.js';

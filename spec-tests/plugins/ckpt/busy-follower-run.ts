@@ -1,5 +1,5 @@
 import { Random } from '../../../core/sdk/testing/random.js';
-import { PART_BYTES } from '../../../plugins/ckpt/operations.js';
+import { PART_BYTES } from '../../../plugins/ckpt/protocol.js';
 import { A1, CkptCluster, text } from './cluster.js';
 import { range } from '../../support/effort.js';
 import type { ServiceRunResult } from '../../system/sim/cluster-run.js';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { SA_TIME_END, SaErrorCode, type Operation, type ServiceConnection } from 'chorale/sdk';
 import { decodeEvent, RequestWriter } from '../../../core/client/protocol/operations.js';
 import type { OpenRequest } from '../../../plugins/ckpt/messages.proto.js';
-import { Operations } from '../../../plugins/ckpt/operations.js';
+import { Operations } from '../../../plugins/ckpt/protocol.js';
 import { toWire } from '../../../plugins/ckpt/records.js';
 import { A1, CkptCluster, RWC, bytes } from './cluster.js';
 

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { Random } from '../../../core/sdk/testing/random.js';
 import type { CkptCheckpoint, CreationAttributes } from '../../../plugins/ckpt/index.js';
-import { SERVICE } from '../../../plugins/ckpt/operations.js';
+import { SERVICE } from '../../../plugins/ckpt/protocol.js';
 import { A1, CkptCluster, bytes, type CkptProcess } from './cluster.js';
 import type { Votes } from '../ais/quorum-plugins.js';
 import { RUN_SEED } from '../../support/effort.js';

@@ -5,7 +5,7 @@ import { Checkpoint } from '../../../plugins/ckpt/checkpoint.js';
 import { Follower, MAX_DELETED_BYTES } from '../../../plugins/ckpt/follower.js';
 import { Followers } from '../../../plugins/ckpt/followers.js';
 import type { ChangeBatch, CkptChanges } from '../../../plugins/ckpt/index.js';
-import { PART_BYTES } from '../../../plugins/ckpt/operations.js';
+import { PART_BYTES } from '../../../plugins/ckpt/protocol.js';
 import { runBusyFollower } from './busy-follower-run.js';
 import { range, seeds } from '../../support/effort.js';
 import { A1, A3, CkptCluster, WRITE, bytes, text } from './cluster.js';

@@ -6,7 +6,7 @@ import { turnsOf } from '../../../core/host/turns/scheduler.js';
 import { ownerId } from '../../../core/replication/owner.js';
 import { LockSpace } from '../../../plugins/lck/lock-space.js';
 import { mergeSpaces } from '../../../plugins/lck/merge.js';
-import { LockFlags, LockMode, LockStatus } from '../../../plugins/lck/operations.js';
+import { LockFlags, LockMode, LockStatus } from '../../../plugins/lck/protocol.js';
 import type { Lock } from '../../../plugins/lck/resource.js';
 import { WaiterNotices } from '../../../plugins/lck/waiter-notices.js';
 import { VirtualClock } from '../../core/host/cluster.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { finishSteps } from '../../../core/base/turns.js';
 import { LockSpace } from '../../../plugins/lck/lock-space.js';
-import { LockMode, LockStatus } from '../../../plugins/lck/operations.js';
+import { LockMode, LockStatus } from '../../../plugins/lck/protocol.js';
 
 const { EX, PR } = LockMode;
 

@@ -3,12 +3,12 @@ import { B_01_01, SA_TIME_END } from '../../../core/sdk/index.js';
 import { SimulatedCluster } from '../../../core/sdk/testing/cluster.js';
 import type { SimulatedProgram } from '../../../core/sdk/testing/program.js';
 import ckptPlugin, { CkptLibrary } from '../../../plugins/ckpt/index.js';
-import { OpenFlags as Ckpt, Operations as CkptOperations } from '../../../plugins/ckpt/operations.js';
+import { OpenFlags as Ckpt, Operations as CkptOperations } from '../../../plugins/ckpt/protocol.js';
 import evtPlugin, { EvtLibrary } from '../../../plugins/evt/index.js';
-import { ChannelOpenFlags as Evt, Operations as EvtOperations } from '../../../plugins/evt/operations.js';
+import { ChannelOpenFlags as Evt, Operations as EvtOperations } from '../../../plugins/evt/protocol.js';
 import lckPlugin, { LckLibrary } from '../../../plugins/lck/index.js';
 import msgPlugin, { MsgLibrary } from '../../../plugins/msg/index.js';
-import { GroupPolicy } from '../../../plugins/msg/operations.js';
+import { GroupPolicy } from '../../../plugins/msg/protocol.js';
 import { outcome, programOf, rule } from './granted.js';
 
 type Call = (program: SimulatedProgram, name: string) => Promise<unknown>;

@@ -203,7 +203,7 @@ describe('the right that each operation needs', () => {
     });
     one.start();
     one.close();
-    const { Operations, NodeOperations } = await import(`../../../plugins/${name}/operations.js`);
+    const { Operations, NodeOperations } = await import(`../../../plugins/${name}/protocol.js`);
     // The resource manager has a `request` in both tables.
     return [
       engine,

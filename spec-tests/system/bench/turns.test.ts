@@ -40,7 +40,7 @@ async function tables(): Promise<Record<string, object>> {
   };
   for (const name of readdirSync(PLUGINS).filter((one) => existsSync(new URL(`${one}/engine.ts`, PLUGINS)))) {
     // cman has one request, which carries libcman's commands.
-    const exported = name === 'cman' ? { Operations: [0] } : await import(`../../../plugins/${name}/operations.js`);
+    const exported = name === 'cman' ? { Operations: [0] } : await import(`../../../plugins/${name}/protocol.js`);
     found[name] = { ...exported.Operations, ...exported.NodeOperations };
   }
   // The other requests have only numbers.

@@ -5,7 +5,7 @@ import { OpenAmf } from '../../../plugins/amf/cli/open.js';
 import { Document } from '../../../plugins/amf/configuration/document.js';
 import { ALL_NODES } from '../../../plugins/amf/configuration/short-forms.js';
 import type { AmfCallbacks } from '../../../plugins/amf/index.js';
-import { Operations, SERVICE } from '../../../plugins/amf/operations.js';
+import { Operations, SERVICE } from '../../../plugins/amf/protocol.js';
 import { RESOURCE } from '../../plugins/fence/search/configuration.js';
 
 /** The application that comes and goes beside the checker's. */

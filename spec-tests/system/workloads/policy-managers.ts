@@ -5,7 +5,7 @@ import { OpenAmf } from '../../../plugins/amf/cli/open.js';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import type { AmfCallbacks } from '../../../plugins/amf/index.js';
 import { monitoring } from '../../../plugins/amf/monitoring.js';
-import { Operations } from '../../../plugins/amf/operations.js';
+import { Operations } from '../../../plugins/amf/protocol.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
 import type { ManagerEngine } from '../../../plugins/rgmanager/engine.js';
 import { FencedAgents } from '../../plugins/amf/fenced-agents.js';

@@ -11,7 +11,7 @@
 #define DESCRIPTOR(work) (*(work))
 #endif
 
-/* See CallbackKind in plugins/amf/operations.ts. */
+/* See CallbackKind in plugins/amf/protocol.ts. */
 enum asked_kind {
     ASKED_HEALTHCHECK = 1,
     ASKED_TERMINATE,

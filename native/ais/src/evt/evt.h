@@ -5,7 +5,7 @@
 #include "messages/evt_operations.h"
 #include "saEvt.h"
 
-/* Limits of events and subscriptions; see plugins/evt/operations.ts. */
+/* Limits of events and subscriptions; see plugins/evt/protocol.ts. */
 enum { MAX_PATTERNS = 64, MAX_PATTERN_BYTES = 4096, RESERVED_IDS = 1000 };
 
 struct evt {

@@ -8,7 +8,7 @@ import type { MachineCluster } from '../../../../core/sdk/testing/configured/clu
 import { changesOf, withoutChange } from '../../../../plugins/amf/cli/changes.js';
 import { noteOf } from '../../../../plugins/amf/cli/edit.js';
 import { Document } from '../../../../plugins/amf/configuration/document.js';
-import { Operations } from '../../../../plugins/amf/operations.js';
+import { Operations } from '../../../../plugins/amf/protocol.js';
 import { textsAround, withChange, type StoredChange } from '../../../../plugins/amf/storage/changes.js';
 import { edited, initFile } from '../../../system/whole/files.js';
 import { amfOn, operatedCluster } from './operated-cluster.js';

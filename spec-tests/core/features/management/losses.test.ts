@@ -10,7 +10,7 @@ import { pluginsPart } from '../../../../core/daemon/parts/reload.js';
 import { validationPart } from '../../../../core/daemon/parts/validation.js';
 import type { MachineCluster } from '../../../../core/sdk/testing/configured/cluster.js';
 import { stoppedBy } from '../../../../plugins/amf/cli/removals.js';
-import { Operations } from '../../../../plugins/amf/operations.js';
+import { Operations } from '../../../../plugins/amf/protocol.js';
 import { AdminOperation } from '../../../../plugins/amf/states.js';
 import { CmanClient } from '../../../../plugins/cman/client.js';
 import { CkptLibrary, CreationFlags, OpenFlags } from '../../../../plugins/ckpt/index.js';

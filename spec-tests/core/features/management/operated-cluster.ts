@@ -3,7 +3,7 @@ import { SimulatedCluster, type ConfiguredClusterOptions } from 'chorale/testing
 import type { MachineCluster } from '../../../../core/sdk/testing/configured/cluster.js';
 import { OpenAmf } from '../../../../plugins/amf/cli/open.js';
 import type { AmfCallbacks } from '../../../../plugins/amf/index.js';
-import { SERVICE } from '../../../../plugins/amf/operations.js';
+import { SERVICE } from '../../../../plugins/amf/protocol.js';
 
 /** Daemons that have booted from this file. Their machines have the agent `job`, and `running` has the nodes on which it is active. */
 export async function operatedCluster(text: string, options?: ConfiguredClusterOptions) {
