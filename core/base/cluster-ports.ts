@@ -1,4 +1,4 @@
-/** The ports on which the Red Hat cluster suite's daemons listen, as other engines see them through `context.service`. */
+/** The ports on which the Red Hat cluster suite's daemons listen, as other engines see them. */
 export interface ClusterPorts {
   /**
    * Listens on a port in place of such a daemon, and discards its messages. `mayLeave` can veto a request to leave the cluster.

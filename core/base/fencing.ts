@@ -30,7 +30,7 @@ export interface ServiceWork {
   readonly hasEnded: boolean;
 }
 
-/** The fence service as other engines see it: `context.service<Fencing>('fence')`. Its answers are those of this node's partition. */
+/** Fencing as other engines see it, through `optional(tokens.Fencing)`. Its answers are those of this node's partition. */
 export interface Fencing {
   /** Whether a node is a member of the fence domain, outside it, a victim, or fenced. Another node is `fenced` only with `mayTakeOver`. */
   stateOf(nodeId: number): FenceState;

@@ -1,4 +1,5 @@
 import type { Durability } from '../host/contract/durability.js';
+import { MISSED_CHANGES } from '../host/contract/roles.js';
 import type { HostedService } from '../host/hosted-service.js';
 import { inMemoryReplicaOf } from '../host/contract/in-memory-replica.js';
 import type { PluginHost } from '../host/loading/plugin-host.js';
@@ -29,9 +30,10 @@ export async function acceptLoss(host: PluginHost, name: string, keep = false): 
 }
 
 /** For a service that is not durable. The function returns the reason if it refuses. */
-function acceptanceOf({ engine }: HostedService): (() => string | undefined) | undefined {
-  const quorum = inMemoryReplicaOf(engine)?.quorum;
-  return engine.acceptMissedChanges?.bind(engine) ?? quorum?.acceptLoss?.bind(quorum);
+function acceptanceOf(service: HostedService): (() => string | undefined) | undefined {
+  const quorum = inMemoryReplicaOf(service.engine)?.quorum;
+  const own = service.role(MISSED_CHANGES);
+  return own?.acceptMissedChanges.bind(own) ?? quorum?.acceptLoss?.bind(quorum);
 }
 
 function acceptIn(host: PluginHost, name: string, keep: boolean): Promise<string> {

@@ -13,7 +13,7 @@ import type { MessageView } from '../base/message-view.js';
 import type { RepairOptions } from '../host/contract/durability.js';
 import { LocalService } from '../host/clients/local-service.js';
 import type { NodeStatus } from '../client/protocol/node-status.js';
-import type { Client } from '../host/contract/service-engine.js';
+import type { Client } from '../host/contract/client-handling.js';
 import { Inbox } from '../host/turns/inbox.js';
 import { operatorTurns } from './monitoring/overview/operator-turns.js';
 import {

@@ -1,6 +1,6 @@
 import { BELOW_WRAP, nextNumber } from '../base/counters.js';
 import { CsError, CsErrorCode } from '../base/errors.js';
-import type { Client } from '../host/contract/service-engine.js';
+import type { Client } from '../host/contract/client-handling.js';
 import { MAX_CLIENT_MESSAGE_BYTES, RESPONSE_HEADER_BYTES, responseMessage } from '../client/protocol/client-message.js';
 import { ControlRequest } from '../client/protocol/control.js';
 import { LongResponse } from '../client/protocol/control.proto.js';

@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { UNLOAD_GUARD } from '../host/contract/roles.js';
 import { removedPluginSettings } from './config/effective.js';
 import type { ClusterConfig, ServiceConfig } from './config/model.js';
 import { DEPLOYMENTS } from '../client/protocol/deployment.js';
@@ -422,7 +423,7 @@ export class NodePlugins {
 
   private refuseIfNeeded(service: string): void {
     const hosted = this.daemon.node.host.service(service);
-    const obstacle = hosted?.running === true ? hosted.engine.obstacleToUnload : undefined;
+    const obstacle = hosted?.running === true ? hosted.role(UNLOAD_GUARD)?.obstacleToUnload : undefined;
     if (obstacle !== undefined) throw new Error(`service ${service} cannot be removed now: ${obstacle}`);
   }
 

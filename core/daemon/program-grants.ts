@@ -1,7 +1,8 @@
 import { CsError } from '../base/errors.js';
 import type { Grant } from '../base/grant.js';
+import { PROGRAM_USERS } from '../host/contract/roles.js';
+import type { HostedService } from '../host/hosted-service.js';
 import { localUserId, thisHost } from './config/host.js';
-import type { ServiceEngine } from '../host/contract/service-engine.js';
 
 /** The time after which a user's id is looked up again. */
 const REFRESH_MS = 10_000;
@@ -11,17 +12,17 @@ interface Lookup {
   startedAt: number;
 }
 
-/** The grants of the programs that a service runs as other users: see `ServiceEngine.programUsers`. */
+/** The grants of the programs that a service runs as other users: see `ProgramUsers`. */
 export class ProgramGrants {
   /** By name: the users that are not in /etc/passwd. */
   private readonly lookups = new Map<string, Lookup>();
 
   /** Throws ERR_TRY_AGAIN while a directory service has not answered for a user that may be this one. */
-  grantOf(engine: ServiceEngine | undefined, uid: number): Grant {
-    const programs = engine?.programUsers?.() ?? [];
+  grantOf(service: HostedService | undefined, uid: number): Grant {
+    const programs = service?.role(PROGRAM_USERS)?.programUsers() ?? [];
     const uids = new Map([...new Set(programs.map(([user]) => user))].map((user) => [user, this.uidOf(user)]));
     const write = programs.flatMap(([user, prefix]) => (uids.get(user) === uid ? prefix : []));
-    if (write.length > 0) return [{ services: [engine!.name], read: [], write, isOfProgram: true }];
+    if (write.length > 0) return [{ services: [service!.name], read: [], write, isOfProgram: true }];
     if ([...uids.values()].includes('pending'))
       throw new CsError('ERR_TRY_AGAIN', 'the users of its programs are being looked up; try again in a second');
     return [];

@@ -18,12 +18,8 @@ import {
 import { FIRST_NAMED_SERVICE_ID, SHARED_SERVICE_ID } from '../base/service-table.js';
 import { CausalLog, type LogOwner } from './causal/causal-log.js';
 import { CausalOrder } from './causal/causal-order.js';
-import {
-  SERVICE_ID_LIMIT,
-  ringExtension,
-  type ServiceRing,
-  type ServiceRingExtensions,
-} from './contract/service-engine.js';
+import { SERVICE_ID_LIMIT } from './contract/service-engine.js';
+import { ringExtension, type ServiceRing, type ServiceRingExtensions } from './contract/service-ring.js';
 import type { ServiceList } from './sync/messages.js';
 import type { Inbox, RingView } from './turns/inbox.js';
 

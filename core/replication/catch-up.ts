@@ -1,7 +1,7 @@
 import { invariant } from '../base/invariant.js';
 import type { Guarantee } from '../base/ring.js';
 import type { TurnTask, Turns } from '../base/turns.js';
-import type { ServiceRing } from '../host/contract/service-engine.js';
+import type { ServiceRing } from '../host/contract/service-ring.js';
 import type { RingTransfer } from './transfer/ring-transfer.js';
 
 interface OwnMessage {

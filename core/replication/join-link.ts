@@ -1,6 +1,6 @@
 import type { RingId } from '../base/ring.js';
 import { Outbox } from '../host/contract/outbox.js';
-import type { ServiceRing } from '../host/contract/service-engine.js';
+import type { ServiceRing } from '../host/contract/service-ring.js';
 import { Fn } from './engine-wire.js';
 import type { JoinMessage } from './messages.proto.js';
 import { encodeChunk } from './snapshot-chunks.js';

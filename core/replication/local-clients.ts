@@ -1,6 +1,6 @@
 import { concat } from '../base/bytes.js';
 import { CsError, messageOf } from '../base/errors.js';
-import type { Client } from '../host/contract/service-engine.js';
+import type { Client } from '../host/contract/client-handling.js';
 import { SaError, SaErrorCode, type SaErrorName } from '../client/protocol/ais/error.js';
 import {
   EventWriter,

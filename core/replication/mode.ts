@@ -1,6 +1,7 @@
 import type { Guarantee, MessageReceiver } from '../base/ring.js';
 import type { Steps } from '../base/turns.js';
-import type { Client, ServiceRing } from '../host/contract/service-engine.js';
+import type { Client } from '../host/contract/client-handling.js';
+import type { ServiceRing } from '../host/contract/service-ring.js';
 import type { Codec } from '../client/protocol/operations.js';
 import type { SyncParticipant } from '../host/sync/participant.js';
 import type { Activation } from './engine-types.js';

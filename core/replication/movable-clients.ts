@@ -1,4 +1,4 @@
-import type { Client } from '../host/contract/service-engine.js';
+import type { Client } from '../host/contract/client-handling.js';
 import type { ReplyTo } from './engine-types.js';
 import type { OwnerId } from './owner.js';
 

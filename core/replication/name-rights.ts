@@ -1,5 +1,5 @@
 import { allows, denial, type NameRight } from '../base/grant.js';
-import type { Client } from '../host/contract/service-engine.js';
+import type { Client } from '../host/contract/client-handling.js';
 import { SaError } from '../client/protocol/ais/error.js';
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });

@@ -8,15 +8,9 @@ import { DURABILITY, type Durability } from '../host/contract/durability.js';
 import { IN_MEMORY_REPLICA } from '../host/contract/in-memory-replica.js';
 import type { PluginContext } from '../host/contract/plugin.js';
 import type { PluginMachine } from '../host/contract/plugin-machine.js';
-import {
-  PINS_CLIENTS,
-  RequestPostponed,
-  SUBCLASS_HOOKS,
-  type Client,
-  type RequestHandler,
-  type ServiceEngine,
-  type ServiceRing,
-} from '../host/contract/service-engine.js';
+import { PINS_CLIENTS, SUBCLASS_HOOKS, type ServiceEngine } from '../host/contract/service-engine.js';
+import { RequestPostponed, type Client, type RequestHandler } from '../host/contract/client-handling.js';
+import type { ServiceRing } from '../host/contract/service-ring.js';
 import type { SyncParticipant } from '../host/sync/participant.js';
 import { Guarantee, type MessageReceiver, type RingId } from '../base/ring.js';
 import { isThirdPartyId } from '../base/service-table.js';

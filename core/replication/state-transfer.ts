@@ -1,4 +1,3 @@
-import type { Fencing } from '../base/fencing.js';
 import { formatRingId, type RingId } from '../base/ring.js';
 import { authorityOf } from '../host/authority/authority.js';
 import type { PluginContext } from '../host/contract/plugin.js';
@@ -83,7 +82,7 @@ export class StateTransfer<S> {
     if (lineage !== NO_STATE) lineage += suffix;
     this.provenance = { ...this.provenance, lineage };
     // Read now, because the fence service may have merged its state by the time that the ring takes the hello.
-    const victims = [...(this.context.service?.<Fencing>('fence')?.startupVictims ?? [])];
+    const victims = [...(this.context.cluster?.fencing?.()?.startupVictims ?? [])];
     const start = { ringId, members, lineage, encodeHello: () => this.encodeHello(ringId, victims) };
     const transfer = new RingTransfer(this.context, this.engine, this.source, start);
     this.phase = { name: 'transferring', transfer };

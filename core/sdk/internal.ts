@@ -59,3 +59,17 @@ export type { BundledHostCheck } from '../host/contract/plugin.js';
 export { outageCondition } from '../host/contract/workload.js';
 export { decodeText } from '../base/text-encoding.js';
 export { nearest } from '../base/nearest.js';
+export { every } from '../host/contract/engine-module.js';
+export {
+  ADMINISTERED,
+  CLUSTER_PORTS,
+  DEVICE_VOTES,
+  LEASE_GUARD,
+  MISSED_CHANGES,
+  PROCESS_GROUPS,
+  PROGRAM_USERS,
+  QUORUM,
+  QUORUM_PROVIDER,
+  REJOIN_GUARD,
+  UNLOAD_GUARD,
+} from '../host/contract/roles.js';

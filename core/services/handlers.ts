@@ -2,7 +2,7 @@ import { CsErrorCode } from '../base/errors.js';
 import { isPowerOfTwo } from '../base/log-limits.js';
 import type { Logger } from '../base/logger.js';
 import { MalformedMessage, type MessageView } from '../base/message-view.js';
-import type { Client, RequestHandler } from '../host/contract/service-engine.js';
+import type { Client, RequestHandler } from '../host/contract/client-handling.js';
 import type { MessageReceiver } from '../base/ring.js';
 import { response } from '../client/protocol/packet.js';
 

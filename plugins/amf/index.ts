@@ -4,7 +4,8 @@
  *
  * @packageDocumentation
  */
-import { definePlugin, moduleFile } from 'chorale/sdk/engine';
+import { definePlugin, engineModule, moduleFile } from 'chorale/sdk/engine';
+import { ADMINISTERED, PROGRAM_USERS } from 'chorale/sdk/internal';
 import { problemsOfInitial } from './configuration/initial.js';
 import { nodeReferences } from './configuration/node-references.js';
 import { AmfEngine } from './engine.js';
@@ -33,7 +34,7 @@ export default definePlugin({
   nodeReferences,
   ringExtensions: ['membershipHints', 'contact'],
   losses,
-  create: (context) => new AmfEngine(context),
+  module: engineModule({ provides: [ADMINISTERED, PROGRAM_USERS], create: (context) => new AmfEngine(context) }),
   commands: { amf: moduleFile('./cli/index.js', import.meta.url) },
   monitoring,
 });

@@ -4,7 +4,8 @@
  *
  * @packageDocumentation
  */
-import { definePlugin, moduleFile } from 'chorale/sdk/engine';
+import { definePlugin, engineModule, moduleFile, tokens } from 'chorale/sdk/engine';
+import { ADMINISTERED, LEASE_GUARD, REJOIN_GUARD, UNLOAD_GUARD } from 'chorale/sdk/internal';
 import { sourceOf } from './configuration/source.js';
 import { FenceEngine } from './engine.js';
 import { losses } from './losses.js';
@@ -26,11 +27,14 @@ export default definePlugin({
   requires: ['configuration', 'files', 'machine', 'power', 'processes', 'sockets'],
   ringExtensions: ['contact'],
   urgentProcesses: true,
-  create: (context) => {
-    if (context.service?.<{ hasProvider: boolean }>('quorum')?.hasProvider === false) throw new Error(NO_PROVIDER);
-    refuseBesideFenced(context);
-    return new FenceEngine(context, sourceOf(context.capability('configuration')));
-  },
+  module: engineModule({
+    provides: [tokens.Fencing, ADMINISTERED, UNLOAD_GUARD, REJOIN_GUARD, LEASE_GUARD],
+    create: (context) => {
+      if (context.service?.<{ hasProvider: boolean }>('quorum')?.hasProvider === false) throw new Error(NO_PROVIDER);
+      refuseBesideFenced(context);
+      return new FenceEngine(context, sourceOf(context.capability('configuration')));
+    },
+  }),
   hostCheck: moduleFile('./cli/host-check.js', import.meta.url),
   commands: { fence: moduleFile('./cli/index.js', import.meta.url) },
   losses,

@@ -4,7 +4,15 @@
  *
  * @packageDocumentation
  */
-import { definePlugin, moduleFile, type Files, type PluginContext, type Processes } from 'chorale/sdk/engine';
+import {
+  definePlugin,
+  engineModule,
+  moduleFile,
+  type Files,
+  type PluginContext,
+  type Processes,
+} from 'chorale/sdk/engine';
+import { ADMINISTERED, MISSED_CHANGES } from 'chorale/sdk/internal';
 import { FollowedAgents } from './agents/followed-agents.js';
 import { InstalledAgents } from './agents/installed.js';
 import { loadConfiguration } from './configuration/load.js';
@@ -46,10 +54,13 @@ export default definePlugin({
   service: SERVICE,
   requires: ['configuration', 'files', 'machine', 'power', 'processes', 'recordDisk', 'sockets'],
   ringExtensions: ['membershipHints', 'safeDelivery'],
-  create: (context) => {
-    refuseBesideOriginal(context);
-    return new ManagerEngine(context, environmentOf(context));
-  },
+  module: engineModule({
+    provides: [ADMINISTERED, MISSED_CHANGES],
+    create: (context) => {
+      refuseBesideOriginal(context);
+      return new ManagerEngine(context, environmentOf(context));
+    },
+  }),
   hostCheck: moduleFile('./cli/host-check.js', import.meta.url),
   commands: { rgmanager: moduleFile('./cli/index.js', import.meta.url) },
   losses,

@@ -1,7 +1,9 @@
 import { CsError, CsErrorCode } from '../../core/base/errors.js';
 import { MessageView } from '../../core/base/message-view.js';
 import type { ServiceConnection } from '../../core/client/protocol/service-connection.js';
-import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../core/host/contract/service-engine.js';
+import type { Client, RequestHandler } from '../../core/host/contract/client-handling.js';
+import type { ServiceEngine } from '../../core/host/contract/service-engine.js';
+import type { ServiceRing } from '../../core/host/contract/service-ring.js';
 import { response } from '../../core/client/protocol/packet.js';
 
 /** The identity of an in-process connection. */

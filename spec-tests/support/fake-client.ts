@@ -1,5 +1,6 @@
 import { MessageView } from '../../core/base/message-view.js';
-import type { Client, ServiceEngine } from '../../core/host/contract/service-engine.js';
+import type { Client } from '../../core/host/contract/client-handling.js';
+import type { ServiceEngine } from '../../core/host/contract/service-engine.js';
 
 /** A client connected straight to an engine's handlers; keeps every answer and event. */
 export class FakeClient implements Client {

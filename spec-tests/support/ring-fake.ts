@@ -1,5 +1,6 @@
 import { MessageView } from '../../core/base/message-view.js';
-import type { ServiceEngine, ServiceRing } from '../../core/host/contract/service-engine.js';
+import type { ServiceEngine } from '../../core/host/contract/service-engine.js';
+import type { ServiceRing } from '../../core/host/contract/service-ring.js';
 import type { Configuration, RingId } from '../../core/base/ring.js';
 
 /** A random whole number below the limit. */

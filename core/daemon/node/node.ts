@@ -6,6 +6,7 @@ import type { ServiceConnection } from '../../client/protocol/service-connection
 import type { Stopwatch } from '../../base/stopwatch.js';
 import type { Store } from '../../base/store.js';
 import type { Witness } from '../../base/witness.js';
+import { REJOIN_GUARD } from '../../host/contract/roles.js';
 import type { Peer, Transport } from '../../totem/net/transport.js';
 import { formatRingId, type Configuration, type RingId, type RingTuning, type TuningLimits } from '../../base/ring.js';
 import type { LeaseStatus } from '../../totem/failure/leases.js';
@@ -116,7 +117,7 @@ export class ChoraleNode {
       leases: bindings.leases,
       ballotOf: (members) => this.host.ballot(members),
       servingState: () => this.servingState(),
-      mustRejoinAtOnce: () => this.host.services.some(({ running, engine }) => running && engine.mustRejoinAtOnce),
+      mustRejoinAtOnce: () => this.host.runningEngine(REJOIN_GUARD)?.mustRejoinAtOnce === true,
       littleEndian,
       ...(options.firstSeq === undefined ? {} : { firstSeq: options.firstSeq }),
       ...(options.firstTokenSeq === undefined ? {} : { firstTokenSeq: options.firstTokenSeq }),

@@ -24,7 +24,7 @@ export function accessRules(daemon: Composition): AuthorizationRules {
     u8: (key) => daemon.map.u8(key),
     ownUid: process.getuid?.() ?? 0,
     sections: () => daemon.config.access ?? [],
-    programGrant: (service, uid) => programs.grantOf(daemon.node.host.service(service)?.engine, uid),
+    programGrant: (service, uid) => programs.grantOf(daemon.node.host.service(service), uid),
   };
 }
 

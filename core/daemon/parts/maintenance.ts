@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
-import type { CapabilityUser } from '../../host/contract/capabilities.js';
+import { provide, type CapabilityUser } from '../../host/contract/capabilities.js';
 import type { MaintenanceReply, MaintenanceRequest } from '../../client/protocol/maintenance.js';
 import { Refusal } from '../../client/protocol/refusals.js';
 import { START_CHECK, maintenanceOf, type StartCheck } from '../../services/maintenance/contract.js';
@@ -79,5 +79,5 @@ export const maintenancePart = definePurePart('maintenance', (daemon): Part => {
         .catch(messageOf)
         .then((problem) => port.emit(problem));
     };
-  return { services, capabilities: { [START_CHECK]: startCheck }, control: { maintain } };
+  return { services, capabilities: provide(START_CHECK, startCheck), control: { maintain } };
 });

@@ -10,7 +10,7 @@ import { MAX_CLIENT_MESSAGE_BYTES, RESPONSE_HEADER_BYTES } from '../../client/pr
 import type { ClientService } from './client-service.js';
 import { ClientSession, rulesOf } from './client-session.js';
 import type { ClientChannel, ClientGate, Credentials } from '../contract/client-transport.js';
-import type { RequestPostponed, RequestRoom } from '../contract/service-engine.js';
+import type { RequestPostponed, RequestRoom } from '../contract/client-handling.js';
 
 /** Up to this length a request is copied word by word: that is cheaper than a view for TypedArray.set. */
 const SHORT_BYTES = 256;

@@ -1,7 +1,7 @@
 import { CsError } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { RequestMerging } from '../../client/protocol/list.js';
-import type { Client, RequestRoom } from '../contract/service-engine.js';
+import type { Client, RequestRoom } from '../contract/client-handling.js';
 
 /** @internal The reason with which a node that stops ends its connections. Satellites recognize it. */
 export const NODE_LEAVES = 'the node is leaving the ring';
@@ -38,7 +38,7 @@ export interface ClientService {
   readonly hasSessions?: boolean;
   /** See `ServiceEngine.readOnce`. Default: false. */
   readsOnce?(id: number): boolean;
-  /** See `ServiceEngine.merging`. */
+  /** See `MessageStreams.merging`. */
   readonly merging?: RequestMerging | undefined;
   /** @internal See `ServiceEngine.takesBatches`. */
   readonly takesBatches?: boolean;

@@ -17,7 +17,7 @@ import { Requests, SERVICE_BY_NAME } from '../../client/protocol/sessions.js';
 import type { ClientHub } from './client-hub.js';
 import { RequestFailure, type ClientService } from './client-service.js';
 import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from '../contract/client-transport.js';
-import { RequestPostponed, type Client } from '../contract/service-engine.js';
+import { RequestPostponed, type Client } from '../contract/client-handling.js';
 
 /** A service's message may be this much longer than the request that causes it. */
 const MESSAGE_OVERHEAD_BYTES = 256;

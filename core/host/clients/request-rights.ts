@@ -3,7 +3,9 @@ import { operatorDenial } from '../../base/grant.js';
 import type { Logger } from '../../base/logger.js';
 import { USER_SERVICE_IDS } from '../../base/service-table.js';
 import { refuseOperation } from '../contract/refusals.js';
-import { RequestPostponed, type Client, type RequestHandler, type ServiceEngine } from '../contract/service-engine.js';
+import { RequestPostponed, type Client, type RequestHandler } from '../contract/client-handling.js';
+import type { Administered } from '../contract/roles.js';
+import type { ServiceEngine } from '../contract/service-engine.js';
 
 type Caller = Pick<Client, 'pid' | 'uid' | 'satellite'>;
 
@@ -36,10 +38,14 @@ export function checkGrantable(engine: ServiceEngine, client: Client): void {
 }
 
 /** The engine's request handlers. Only those that are for operators are wrapped, so the others cost no check. */
-export function guardedRequests(engine: ServiceEngine, log: Logger): (RequestHandler | undefined)[] {
+export function guardedRequests(
+  engine: ServiceEngine,
+  administered: Administered | undefined,
+  log: Logger,
+): (RequestHandler | undefined)[] {
   const granted = grantedRequestsOf(engine);
   return Array.from(engine.requests ?? [], (handle, id): RequestHandler | undefined => {
-    const name = engine.administrativeRequests?.[id];
+    const name = administered?.administrativeRequests[id];
     const isGranted = granted === 'all' || granted.includes(id);
     if (handle === undefined || (isGranted && name === undefined)) return handle;
     return (client, request) => {

@@ -78,7 +78,7 @@ export interface ClientPort {
   readonly awaitsTurn?: boolean;
   /** See `ClientSession.request`. */
   request(bytes: Uint8Array, data: DataView, offset: number, length: number, shared?: boolean): boolean;
-  /** See `ServiceEngine.clientBacklog` and `clientExiting`. Call them only while the node handles nothing else. */
+  /** See `MessageStreams.clientBacklog` and `clientExiting`. Call them only while the node handles nothing else. */
   backlog?(state: number): void;
   exiting?(): void;
   /** @internal See `ServiceEngine.clientLeaving`. */

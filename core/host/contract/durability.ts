@@ -1,4 +1,5 @@
 import type { Condition } from '../../base/conditions.js';
+import type { Fencing } from '../../base/fencing.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { PeerStates } from '../../base/peer-states.js';
 import type { Configuration } from '../../base/ring.js';
@@ -94,6 +95,8 @@ export interface ClusterView {
   followQuorum(listener: () => void): void;
   /** @internal */
   readonly absent?: AbsentNodes;
+  /** @internal The present `tokens.Fencing`, for the base classes of engines, which have no module of their own. */
+  fencing?(): Fencing | undefined;
   /** @internal Tells the node's authority that a replica's lease or availability may have changed. */
   leaseChanged?(): void;
   /** @internal The members that have not announced a planned stop. Undefined without the maintenance service. */

@@ -1,6 +1,6 @@
 import { concat } from '../../base/bytes.js';
 import type { Guarantee } from '../../base/ring.js';
-import type { ServiceRing } from './service-engine.js';
+import type { ServiceRing } from './service-ring.js';
 
 interface Waiting {
   readonly fn: number;

@@ -12,13 +12,16 @@ import type { Store } from '../../base/store.js';
 import type { Turns } from '../../base/turns.js';
 import type { Authority } from '../authority/authority.js';
 import type { ClusterView } from './durability.js';
+import { definitionOf } from './engine-module.js';
 import { PluginError } from './errors.js';
 import type { Losses } from './losses.js';
 import type { NodeReferences } from './node-references.js';
 import type { MissedRings } from '../sync/missed-rings.js';
 import type { PluginMachine } from './plugin-machine.js';
 import type { PluginMonitoring } from './plugin-monitoring.js';
-import { SERVICE_ID_LIMIT, type RingExtensionName, type ServiceEngine, type ServiceRing } from './service-engine.js';
+import { SERVICE_ID_LIMIT, type ServiceEngine } from './service-engine.js';
+import type { RingExtensionName, ServiceRing } from './service-ring.js';
+import { capabilityNameOf } from './tokens.js';
 
 /** The version of the plugin API. The major number changes with incompatible changes. */
 export const SDK_VERSION = { major: 1, minor: 0 } as const;
@@ -141,7 +144,7 @@ export interface PluginManifest<Client = unknown> {
   readonly ringExtensions?: readonly RingExtensionName[];
   /** Its first program must start without delay. A starting daemon then waits for its process helper before it joins a ring. */
   readonly urgentProcesses?: boolean;
-  /** Binds `tokens.ServiceEngine`. Either this or `create`. */
+  /** Binds `tokens.ServiceEngine`: see `engineModule`. Give either this or `create`. */
   readonly module?: ContainerModule;
   /** Creates the engine. Give either this or `module`. */
   readonly create?: (context: PluginContext) => ServiceEngine;
@@ -173,16 +176,22 @@ export type Plugin<Client = unknown> = PluginManifest<Client>;
  */
 export function definePlugin<Client>(manifest: PluginManifest<Client>): Plugin<Client> {
   checkManifest(manifest, 'definePlugin');
-  return Object.freeze(manifest);
+  return Object.freeze(withModuleNames(manifest));
 }
 
-/**
- * The same as `new ContainerModule(load)`, without importing inversify: a manifest is often exported beside the plugin's client library,
- * whose users should not pay for that import.
- */
-export function defineModule(load: (options: Parameters<ContainerModule['load']>[0]) => void): ContainerModule {
-  // The id only serves to unload a module from its container, and a plugin's container is dropped as a whole.
-  return { id: -1, load } as unknown as ContainerModule;
+/** The host orders and restarts plugins by names, so the manifest gets those of the tokens in its module. */
+function withModuleNames<Client>(manifest: PluginManifest<Client>): PluginManifest<Client> {
+  const definition = definitionOf(manifest.module);
+  if (definition === undefined) return manifest;
+  const { service, requires = [], provides = [] } = manifest;
+  const namesOf = (list: readonly unknown[]): string[] => list.flatMap((token) => capabilityNameOf(token) ?? []);
+  const used = namesOf(Object.values(definition.uses ?? {})).filter((name) => !provides.includes(name));
+  const provided = namesOf(definition.provides ?? []).filter((name) => name !== service.name);
+  return {
+    ...manifest,
+    requires: [...new Set([...requires, ...used])],
+    provides: [...new Set([...provides, ...provided])],
+  };
 }
 
 const NAME = /^[a-z@][a-z0-9@/._-]*$/;

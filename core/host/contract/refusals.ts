@@ -1,7 +1,8 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import { EventWriter, REQUEST_HEAD_BYTES, callOf } from '../../client/protocol/operations.js';
-import type { Client, ServiceEngine } from './service-engine.js';
+import type { Client } from './client-handling.js';
+import type { ServiceEngine } from './service-engine.js';
 
 const encoder = new TextEncoder();
 

@@ -6,7 +6,10 @@ import type { Configuration } from '../../base/ring.js';
 import type { StoredStates } from '../../base/service-disk.js';
 import type { ClientHub, ExpectedServices } from '../clients/client-hub.js';
 import { NODE_LEAVES } from '../clients/client-service.js';
+import { STORED_STATES, createCapability } from '../contract/capabilities.js';
+import type { ServiceIdentifier } from '../contract/container.js';
 import type { Departure, ServiceAnswer } from '../contract/departure.js';
+import { LEASE_GUARD } from '../contract/roles.js';
 import { answersOf } from '../stopping/departure-check.js';
 import { PluginError, type UncaughtError } from '../contract/errors.js';
 import type { HostedService } from '../hosted-service.js';
@@ -80,6 +83,21 @@ export class PluginHost {
     return this.loaded.get(name)?.service;
   }
 
+  /** @internal The loaded service that provides the token. */
+  provider(token: ServiceIdentifier): HostedService | undefined {
+    return this.node.directory.services(token)[0];
+  }
+
+  /** @internal The engine of that service, even if it has failed or has not started yet. */
+  engine<T>(token: ServiceIdentifier<T>): T | undefined {
+    return this.node.directory.values(token)[0];
+  }
+
+  /** @internal The same, only while the service runs. */
+  runningEngine<T>(token: ServiceIdentifier<T>): T | undefined {
+    return this.node.directory.running(token);
+  }
+
   /** @internal */
   isDeployed(name: string): boolean {
     return this.loaded.get(name)?.request.isDeployed === true;
@@ -89,7 +107,7 @@ export class PluginHost {
   get storedStates(): StoredStates | undefined {
     const { capabilities, store } = this.node;
     const user = { service: '', log: this.log, store, run: () => undefined, onEnd: () => undefined };
-    return capabilities?.['storedStates']?.(user) as StoredStates | undefined;
+    return createCapability(capabilities, STORED_STATES, user);
   }
 
   /** @internal See `ServiceRing.servicesOf`. */
@@ -172,12 +190,12 @@ export class PluginHost {
         const instance = createInstance(this.node, request, this.isolated, this.announceChange, localWork);
         made.push(instance);
         this.checkNewService?.(instance.service);
-        publish(this.node.container, instance);
+        publish(this.node, instance);
       }
     } catch (error) {
       for (const instance of made.reverse()) {
         instance.service.stop();
-        withdraw(this.node.container, instance);
+        withdraw(this.node, instance);
       }
       if (gone.length > 0) this.load(gone.map(({ request }) => request));
       throw error;
@@ -375,7 +393,7 @@ export class PluginHost {
     const ballot = ballots.find(({ votes }) => votes.size > 0) ?? ballots[0];
     const obstacle = services.some((service) => service.read('asksOutside') === true)
       ? 'a quorum device is in use'
-      : services.find(({ running, engine }) => running && engine.obstacleToLeases)?.engine.obstacleToLeases;
+      : services.map((one) => (one.running ? one.role(LEASE_GUARD)?.obstacleToLeases : undefined)).find(Boolean);
     if (ballot?.obstacle !== undefined || obstacle === undefined) return ballot;
     return { ...(ballot ?? { votes: new Map(), needed: 1 }), obstacle };
   }
@@ -508,7 +526,7 @@ export class PluginHost {
     service.stop();
     this.node.router.detach(service.id, service.name);
     if (service.synchronizes) this.sync.remove(service);
-    withdraw(this.node.container, instance);
+    withdraw(this.node, instance);
     this.loaded.delete(service.name);
     this.localWork.removed(service);
     this.servicesChanged();

@@ -1,14 +1,26 @@
-import type { ConfigurationView } from '../../base/configuration.js';
 import { toBytes } from '../../base/bytes.js';
 import type { Authority } from '../authority/authority.js';
 import type { NodeAuthority } from '../authority/node-authority.js';
-import { Container } from '../contract/container.js';
+import { Container, type ServiceIdentifier } from '../contract/container.js';
+import { definitionOf } from '../contract/engine-module.js';
+import { QUORUM, STOP_COORDINATOR } from '../contract/roles.js';
 import { watched, type CallWatch } from '../turns/call-watch.js';
-import type { CapabilityUser } from '../contract/capabilities.js';
+import {
+  CLUSTER_LABEL,
+  DISK,
+  EXPOSURE,
+  PEER_STATES,
+  SNAPSHOT_DISK,
+  createCapability,
+  provide,
+  replicaObserverToken,
+  serviceEnvironmentToken,
+  type CapabilityUser,
+} from '../contract/capabilities.js';
 import { ClockScope } from './clock-scope.js';
 import { subsystemKey } from '../../base/subsystems.js';
 import type { Timer } from '../../base/clock.js';
-import { IDLE_DISK, type ServiceDisk } from '../../base/service-disk.js';
+import { IDLE_DISK } from '../../base/service-disk.js';
 import { DEPLOYMENTS_SERVICE_ID, isThirdPartyId } from '../../base/service-table.js';
 import type { ClusterView } from '../contract/durability.js';
 import { checkEngine } from './engine-check.js';
@@ -22,7 +34,6 @@ import { DEFINITION } from '../../client/protocol/sessions.js';
 import { HostedService } from '../hosted-service.js';
 import { ModuleOrigin } from './module-origin.js';
 import { OriginWatch, type Origin } from './origins.js';
-import { STOP_PEERS, type StopPeers } from '../stopping/planned-stop.js';
 import { MissedRings } from '../sync/missed-rings.js';
 import type { Plugin, PluginContext, PluginSettings } from '../contract/plugin.js';
 import type { RingGate, Router } from '../router.js';
@@ -31,10 +42,11 @@ import { PluginModule } from './plugin-module.js';
 import type { ServiceEngine } from '../contract/service-engine.js';
 import type { ServiceHostDependencies } from '../service-host.js';
 import { needsSyncLimit } from '../sync/sync-wait.js';
-import { capability } from '../contract/tokens.js';
+import { capability, tokens } from '../contract/tokens.js';
 import { Inbox } from '../turns/inbox.js';
 import { ServiceTurns, TurnScheduler } from '../turns/scheduler.js';
 import { WorkLimit } from '../turns/work-limit.js';
+import type { ServiceDirectory } from './service-directory.js';
 
 export interface LoadRequest {
   readonly plugin: Plugin;
@@ -57,6 +69,8 @@ export interface LoadRequest {
 export interface PluginEnvironment extends ServiceHostDependencies {
   /** Has the capabilities of the loaded plugins. */
   readonly container: Container;
+  /** @internal */
+  readonly directory: ServiceDirectory;
   readonly router: Router;
   /** @internal */
   readonly scheduler: TurnScheduler;
@@ -125,7 +139,8 @@ export function createInstance(
       if (container.isBound(capability(wanted)) || !Object.hasOwn(capabilities, wanted)) continue;
       container.bind(capability(wanted)).toConstantValue(capabilities[wanted]!(user));
     }
-    const disk = capabilities['disk']?.(user) as ServiceDisk | undefined;
+    const ofNode = <T>(token: ServiceIdentifier<T>) => createCapability(capabilities, token, user);
+    const disk = ofNode(DISK);
     const authority = node.authority.viewFor(user);
     const context: PluginContext = {
       nodeId: identity.nodeId,
@@ -134,7 +149,7 @@ export function createInstance(
       entropy,
       store: id < DEPLOYMENTS_SERVICE_ID ? store : scopedStore(store, name),
       ...(disk && { disk }),
-      snapshotDisk: capabilities['snapshotDisk']?.(user) as ServiceDisk | undefined,
+      snapshotDisk: ofNode(SNAPSHOT_DISK),
       missedRings: new MissedRings(store, identity.nodeId, id),
       machine,
       log,
@@ -145,10 +160,10 @@ export function createInstance(
       authority,
       cluster: clusterOf(node, user, isThirdParty ? authority : undefined),
       replaced: request.replaced,
-      configuration: capabilities['configuration']?.(user) as ConfigurationView | undefined,
-      serviceEnvironment: capabilities['serviceEnvironment']?.(user),
-      exposure: capabilities['exposure']?.(user) as PluginContext['exposure'],
-      replicaObserver: capabilities['replicaObserver']?.(user),
+      configuration: ofNode(tokens.Configuration),
+      serviceEnvironment: ofNode(serviceEnvironmentToken()),
+      exposure: ofNode(EXPOSURE),
+      replicaObserver: ofNode(replicaObserverToken()),
       synchronizeAgain,
       localWork,
       reportBug: (what, error) => gate.service?.bug(what, error),
@@ -233,22 +248,29 @@ export function dryRunOf(node: PluginEnvironment): PluginEnvironment {
   const clock = { now: () => node.clock.now(), timer: () => idle };
   const capabilities = {
     ...node.capabilities,
-    disk: () => IDLE_DISK,
-    snapshotDisk: () => undefined,
-    recordDisk: () => IDLE_DISK,
-    replicaObserver: () => undefined,
+    ...provide(DISK, () => IDLE_DISK),
+    ...provide(SNAPSHOT_DISK, () => undefined),
+    ...provide(tokens.RecordDisk, () => ({ submit: () => undefined })),
+    ...provide(replicaObserverToken(), () => undefined),
   };
   return { ...node, clock, scheduler: new TurnScheduler(clock), capabilities, entropy: { below: () => 0 } };
 }
 
-/** Binds a plugin's capabilities in the node's container, for the plugins that require them. */
-export function publish(node: Container, { capabilities }: PluginInstance): void {
-  for (const [name, value] of capabilities) node.bind(capability(name)).toConstantValue(value);
+/** Makes a plugin's engine and capabilities visible to the other plugins. */
+export function publish({ container, directory }: PluginEnvironment, { service, capabilities }: PluginInstance): void {
+  const roles = [tokens.ServiceEngine, ...(definitionOf(service.plugin.module)?.provides ?? [])];
+  const provided = new Map<ServiceIdentifier, unknown>(roles.map((role) => [role, service.engine]));
+  for (const [name, value] of capabilities) {
+    container.bind(capability(name)).toConstantValue(value);
+    provided.set(capability(name), value);
+  }
+  directory.add(service, provided);
 }
 
 /** Undoes `publish`. */
-export function withdraw(node: Container, { capabilities }: PluginInstance): void {
-  for (const name of capabilities.keys()) if (node.isBound(capability(name))) node.unbind(capability(name));
+export function withdraw({ container, directory }: PluginEnvironment, { service, capabilities }: PluginInstance): void {
+  for (const name of capabilities.keys()) if (container.isBound(capability(name))) container.unbind(capability(name));
+  directory.remove(service);
 }
 
 export function describePlugin(plugin: Plugin): string {
@@ -258,6 +280,10 @@ export function describePlugin(plugin: Plugin): string {
 function capabilitiesOf(container: Container, plugin: Plugin, engine: ServiceEngine): Map<string, unknown> {
   const found = new Map<string, unknown>([[plugin.service.name, engine]]);
   for (const name of plugin.provides ?? []) {
+    if (definitionOf(plugin.module)?.provides?.includes(capability(name)) === true) {
+      found.set(name, engine);
+      continue;
+    }
     if (!container.isCurrentBound(capability(name))) {
       throw new PluginError(
         'PLUGIN_CREATE_FAILED',
@@ -280,20 +306,19 @@ function scopedStore(store: Store, name: string): Store {
 }
 
 function clusterOf(environment: PluginEnvironment, user: CapabilityUser, followed: Authority | undefined): ClusterView {
-  const { container: node, rules, authority, capabilities } = environment;
-  const service = capability<{ onReport?(listener: () => void): (() => void) | undefined }>('quorum');
-  const maintenance = capability<{ [STOP_PEERS]?: StopPeers }>('maintenance');
+  const { directory, rules, authority, capabilities } = environment;
   return {
     rules,
     absent: authority.absences,
     leaseChanged: () => authority.changed(),
-    runningMembers: () => (node.isBound(maintenance) ? node.get(maintenance)[STOP_PEERS]?.running : undefined),
-    peerStates: capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
-    label: capabilities?.['clusterLabel']?.(user) as ClusterView['label'],
+    fencing: () => directory.values(tokens.Fencing)[0],
+    runningMembers: () => directory.values(STOP_COORDINATOR)[0]?.stopPeers.running,
+    peerStates: createCapability(capabilities, PEER_STATES, user),
+    label: createCapability(capabilities, CLUSTER_LABEL, user),
     followQuorum: (listener) => {
       followed?.follow(listener);
-      const end = node.isBound(service) && node.get(service).onReport?.(() => user.run('a change of quorum', listener));
-      if (typeof end === 'function') user.onEnd(end);
+      const end = directory.values(QUORUM)[0]?.onReport(() => user.run('a change of quorum', listener));
+      if (end !== undefined) user.onEnd(end);
     },
   };
 }

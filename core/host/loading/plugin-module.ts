@@ -1,6 +1,7 @@
 import { messageOf } from '../../base/errors.js';
 import type { Container, ServiceIdentifier } from '../contract/container.js';
-import { defineModule, type Plugin, type PluginContext } from '../contract/plugin.js';
+import { defineModule } from '../contract/engine-module.js';
+import type { Plugin, PluginContext } from '../contract/plugin.js';
 import type { ServiceEngine } from '../contract/service-engine.js';
 import { capability, tokens } from '../contract/tokens.js';
 

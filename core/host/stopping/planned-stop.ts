@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import { nodeList } from '../../base/node-list.js';
+import { STOP_COORDINATOR, type StopPeers } from '../contract/roles.js';
 import { CatchUpWatch } from './catch-up-watch.js';
 import { describeObstacles, type Departure, type ServiceAnswer } from '../contract/departure.js';
 import type { HostedService } from '../hosted-service.js';
@@ -18,28 +19,6 @@ const QUERY_MS = 250;
 const MAX_STEP_MS = 86_400_000;
 const PROGRESS_MS = 1000;
 const LOG_MS = 5000;
-
-/** The other nodes, as a stopping node sees them. */
-export interface StopPeers {
-  announceStop(hasHandedOver: boolean): void;
-  /** Gets one service's answers from the members that stay. */
-  askRemaining(departure: Departure, service: string, done: (answers: readonly ServiceAnswer[]) => void): void;
-  /** The other members that stop, and those of them that still have workloads. */
-  readonly stopping: readonly number[];
-  readonly handingOver: readonly number[];
-  /** The members that stop or are drained. */
-  readonly gone: readonly number[];
-  /** The members whose stop has not been delivered, at first including this node. */
-  readonly running: readonly number[];
-  /** `token` + `consensus`. */
-  readonly ringTimeoutMs: number;
-  /** False while a ring forms or synchronizes. */
-  readonly isStable: boolean;
-  /** An obstacle may end within seconds: a ring is forming, an absent node runs, or none is absent and one stays. */
-  mayImprove(): boolean;
-}
-
-export const STOP_PEERS = Symbol('stop peers');
 
 export interface StoppingNode {
   readonly nodeId: number;
@@ -140,8 +119,8 @@ export class PlannedStop {
   }
 
   private get peers(): StopPeers | undefined {
-    const engines = this.node.services().flatMap(({ running, engine }) => (running ? engine : []));
-    return engines.map((engine) => (engine as { [STOP_PEERS]?: StopPeers })[STOP_PEERS]).find(Boolean);
+    const coordinator = this.node.services().find((service) => service.running && service.role(STOP_COORDINATOR));
+    return coordinator?.role(STOP_COORDINATOR)?.stopPeers;
   }
 
   private get departing(): number[] {

@@ -4,6 +4,7 @@ import type { MessageView } from '../../base/message-view.js';
 import { nodeList } from '../../base/node-list.js';
 import type { Configuration } from '../../base/ring.js';
 import { TOO_OLD, UPGRADE_REMEDY, isOldAnnouncement, isOldServiceList } from '../../migrations/nodes/recognition.js';
+import type { NodeStopper } from '../contract/roles.js';
 import type { ServiceList } from '../sync/messages.js';
 import { ExitCode } from '../contract/errors.js';
 
@@ -18,12 +19,6 @@ export const Standing = {
   /** It has also kept its quorum until this ring. */
   SERVES: 2,
 } as const;
-
-/** The cfg service, which stops nodes. */
-export interface NodeStopper {
-  evict(nodeId: number, reason: string): void;
-  exit(exitCode: number, reason: string): void;
-}
 
 export interface ReleaseCheckDependencies {
   readonly nodeId: number;

@@ -4,7 +4,7 @@ import type { MessageReceiver, RingId } from '../../base/ring.js';
 import type { Store } from '../../base/store.js';
 import { cmapKey, cmapSize, type DurableKeys } from '../../features/coordination/engine/map/cluster-keys.js';
 import type { CmapKey } from '../../features/coordination/protocol/map.proto.js';
-import type { ServiceRing } from '../../host/contract/service-engine.js';
+import type { ServiceRing } from '../../host/contract/service-ring.js';
 import { sameValue, type CmapValue } from '../../services/cmap/protocol.js';
 import { bodyOf } from '../../client/protocol/packet.js';
 import { ClusterMapFile, compareVersions, type Copy } from './cluster-map-file.js';

@@ -5,7 +5,7 @@ import { MalformedMessage } from '../../base/message-view.js';
 import { Guarantee } from '../../base/ring.js';
 import type { Stamp } from '../../host/causal/stamp.js';
 import type { Outbox } from '../../host/contract/outbox.js';
-import type { ServiceRing } from '../../host/contract/service-engine.js';
+import type { ServiceRing } from '../../host/contract/service-ring.js';
 import type { DurableLog } from '../storage/durable-log.js';
 import { CatchUpSource } from './catch-up-source.js';
 import { CatchUpTarget } from './catch-up-target.js';

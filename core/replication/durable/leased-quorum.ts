@@ -1,4 +1,3 @@
-import type { Fencing } from '../../base/fencing.js';
 import { authorityOf, type Authority } from '../../host/authority/authority.js';
 import type { PluginContext, QuorumView } from '../../host/contract/plugin.js';
 
@@ -27,7 +26,7 @@ export class LeasedQuorum implements QuorumView {
 
   /** @internal */
   get isProvisional(): boolean {
-    return this.context.service?.<Fencing>('fence')?.isProvisional === true;
+    return this.context.cluster?.fencing?.()?.isProvisional === true;
   }
 
   /** @internal No other ring has gone on in place of this one, although the leases of absent nodes may still run. */

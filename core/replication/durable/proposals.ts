@@ -1,6 +1,6 @@
 import { BELOW_WRAP } from '../../base/counters.js';
 import { invariant } from '../../base/invariant.js';
-import type { ServiceRing } from '../../host/contract/service-engine.js';
+import type { ServiceRing } from '../../host/contract/service-ring.js';
 import type { SaErrorName } from '../../client/protocol/ais/error.js';
 import type { ReplyTo } from '../engine-types.js';
 import { operationOf } from '../engine-wire.js';

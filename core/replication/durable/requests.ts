@@ -1,4 +1,5 @@
-import { RequestPostponed, type ServiceRing } from '../../host/contract/service-engine.js';
+import { RequestPostponed } from '../../host/contract/client-handling.js';
+import type { ServiceRing } from '../../host/contract/service-ring.js';
 import { SaError, type SaErrorName } from '../../client/protocol/ais/error.js';
 import type { ReplyTo } from '../engine-types.js';
 import { recovering, type Availability, type UnavailableReason } from './availability.js';

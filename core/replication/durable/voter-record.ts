@@ -1,6 +1,8 @@
 import { SHARED_SERVICE_ID } from '../../base/service-table.js';
 import { VOTER_RECORD } from '../../host/authority/authority.js';
+import { engineModule } from '../../host/contract/engine-module.js';
 import { definePlugin, type PluginContext } from '../../host/contract/plugin.js';
+import { VOTER_STORE } from '../../host/contract/roles.js';
 import { DurableEngine } from './durable-engine.js';
 
 const SERVICE = { id: SHARED_SERVICE_ID, name: VOTER_RECORD };
@@ -33,5 +35,5 @@ export const voterRecordPlugin = definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  create: (context) => new VoterRecord(context),
+  module: engineModule({ provides: [VOTER_STORE], create: (context) => new VoterRecord(context) }),
 });

@@ -1,6 +1,5 @@
 import type { Timer } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
-import type { Fencing } from '../../base/fencing.js';
 import { nodeList } from '../../base/node-list.js';
 import { authorityOf, type Authority } from '../../host/authority/authority.js';
 import { UNLISTED } from '../../host/authority/lease-times.js';
@@ -361,7 +360,7 @@ export class ServiceQuorum {
   /** Without the fence service, an operator's acknowledgement reaches only one node. */
   private shareAcknowledgement({ lost, record }: CurrentRing): void {
     if (lost?.hasData !== true || lost.isAccepted || record.members.length === 1) return;
-    const fencing = this.context.service?.<Fencing>('fence');
+    const fencing = this.context.cluster?.fencing?.();
     if (lost.absent.some((node) => this.authority.isFenced(node) && fencing?.stateOf(node) !== 'fenced'))
       this.accept(lost);
   }

@@ -3,7 +3,7 @@ import { MalformedMessage } from '../../base/message-view.js';
 import type { Steps } from '../../base/turns.js';
 import type { ReadRoom } from '../../host/causal/missing-entries.js';
 import type { Placement } from '../../host/contract/client-transport.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import { EventWriter, type Codec, type Notice } from '../../client/protocol/operations.js';
 import {
   ClusterError,

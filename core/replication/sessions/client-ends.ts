@@ -2,7 +2,7 @@ import { CsError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { Steps, TurnTask, Turns } from '../../base/turns.js';
 import type { ReadRoom } from '../../host/causal/missing-entries.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import { FRAGMENT_BYTES } from '../../client/protocol/sessions.js';
 import type { Call } from '../../client/protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';

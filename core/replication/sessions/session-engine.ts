@@ -3,7 +3,7 @@ import { synchronous } from '../../base/synchronous.js';
 import type { Steps } from '../../base/turns.js';
 import { durabilityOf } from '../../host/contract/durability.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import { SaError } from '../../client/protocol/ais/error.js';
 import { Nothing, ordered, type Notice, type Operation } from '../../client/protocol/operations.js';
 import { Notices, Raw, Requests, SESSIONS } from '../../client/protocol/sessions.js';

@@ -6,7 +6,13 @@
  */
 
 // Plugins
-export { SDK_VERSION, defineModule, definePlugin } from '../../host/contract/plugin.js';
+export { SDK_VERSION, definePlugin } from '../../host/contract/plugin.js';
+export { defineModule, engineModule, optional } from '../../host/contract/engine-module.js';
+export type { Dependencies, EngineDefinition, Injected, LateDependency } from '../../host/contract/engine-module.js';
+export type { ClientHandling } from '../../host/contract/client-handling.js';
+export type { QuorumProvider } from '../../host/contract/quorum-provider.js';
+export type { Engine } from '../../host/contract/service-engine.js';
+export type { Workloads } from '../../host/contract/workloads.js';
 export { moduleFile } from '../../base/module-file.js';
 export type {
   CheckedPlugin,
@@ -17,15 +23,11 @@ export type {
   QuorumView,
 } from '../../host/contract/plugin.js';
 export { capability, tokens } from '../../host/contract/tokens.js';
-export { FIRST_OWN_SERVICE_ID, SERVICE_ID_LIMIT, ringExtension } from '../../host/contract/service-engine.js';
-export type {
-  Client,
-  RequestHandler,
-  RingExtensionName,
-  ServiceEngine,
-  ServiceRing,
-  ServiceRingExtensions,
-} from '../../host/contract/service-engine.js';
+export { FIRST_OWN_SERVICE_ID, SERVICE_ID_LIMIT } from '../../host/contract/service-engine.js';
+export { ringExtension } from '../../host/contract/service-ring.js';
+export type { Client, RequestHandler } from '../../host/contract/client-handling.js';
+export type { RingExtensionName, ServiceRing, ServiceRingExtensions } from '../../host/contract/service-ring.js';
+export type { ServiceEngine } from '../../host/contract/service-engine.js';
 export type { Synchronous } from '../../base/synchronous.js';
 export type { Departure, DepartureAnswer } from '../../host/contract/departure.js';
 export type { Losses, NextSettings } from '../../host/contract/losses.js';
@@ -141,8 +143,8 @@ export type { RequestServer, SocketPeer } from '../../base/request-socket.js';
 export { peerUserOf } from '../../base/sockets.js';
 export type { ListenOptions, ListeningSocket, SocketEvent, Sockets } from '../../base/sockets.js';
 export type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
-export type { NextConfiguration, NodeControl, ReloadOrder } from '../../services/cfg/control.js';
-export type { QuorumReport, QuorumSeat } from '../../services/quorum/engine.js';
+export type { NextConfiguration, NodeControl, ReloadOrder } from '../../base/node-control.js';
+export type { QuorumReport, QuorumSeat } from '../../base/quorum-report.js';
 export type { Capabilities, CapabilityUser } from '../../host/contract/capabilities.js';
 export { allows } from '../../base/grant.js';
 export type { AccessRule, Grant, NameRight } from '../../base/grant.js';

@@ -1,10 +1,11 @@
 import type { DefinedEngine } from '../../features/coordination/defined/engine.js';
 import { outlineOf } from '../../features/coordination/defined/outline.js';
 import type { DeploymentActions } from '../../features/coordination/deployment/contract.js';
-import type { DeploymentEngine } from '../../features/coordination/deployment/engine.js';
+import { DeploymentEngine } from '../../features/coordination/deployment/engine.js';
 import { deploymentPlugin } from '../../features/coordination/deployment/plugin.js';
+import { DEPLOYMENT_ENGINE } from '../../features/coordination/deployment/token.js';
+import { engineModule } from '../../host/contract/engine-module.js';
 import type { Plugin, PluginContext } from '../../host/contract/plugin.js';
-import { DEPLOYMENTS } from '../../client/protocol/deployment.js';
 import { DEFINITION } from '../../client/protocol/sessions.js';
 import type { SimulatedCluster } from './cluster.js';
 import type { ServiceCode } from './service-code.js';
@@ -39,11 +40,13 @@ export class SimulatedDeployments {
       });
       return host;
     };
-    const plugin = deploymentPlugin({ host, refusalOf: () => undefined });
+    const node = { host, refusalOf: () => undefined };
     // The option `capabilities` would make each step of the simulation wait for the event loop.
-    const create: Plugin['create'] = (context) =>
-      plugin.create!({ ...context, capability: <T>() => this.effectsOf(context) as T });
-    return { ...plugin, requires: [], create };
+    const module = engineModule({
+      provides: [DEPLOYMENT_ENGINE],
+      create: (context) => new DeploymentEngine(context, node, this.effectsOf(context)),
+    });
+    return { ...deploymentPlugin(node), requires: [], module };
   }
 
   /** One `chorale service deploy` on this node. If the node crashes, it rejects at the node's next start. */
@@ -55,7 +58,7 @@ export class SimulatedDeployments {
     const bundle = { id, hash, bytes: hash.length, timeMs: 0, outline };
     const change = { kind: 'deploy', release: bundle, chunks: [new TextEncoder().encode(hash)] } as const;
     return new Promise((resolve, reject) => {
-      const { coordinator } = this.cluster.node(nodeId).host.service(DEPLOYMENTS)!.engine as DeploymentEngine;
+      const { coordinator } = this.cluster.node(nodeId).host.engine(DEPLOYMENT_ENGINE)!;
       this.running.set(nodeId, reject);
       const end = (outcome: object): void => (outcome instanceof Error ? reject(outcome) : resolve());
       coordinator.submit(id, change, { waiting: '', end });

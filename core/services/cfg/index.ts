@@ -1,8 +1,11 @@
+import { engineModule } from '../../host/contract/engine-module.js';
 import type { Plugin } from '../../host/contract/plugin.js';
 import type { PluginMonitoring } from '../../host/contract/plugin-monitoring.js';
 import { MEMBERSHIP } from '../../client/protocol/node-conditions.js';
-import type { CmapEngine } from '../cmap/engine.js';
+import { ADMINISTERED, NODE_STOPPER } from '../../host/contract/roles.js';
+import { tokens } from '../../host/contract/tokens.js';
 import { corePlugin } from '../core-plugin.js';
+import { CFG, CMAP } from '../tokens.js';
 import type { CfgActions, CfgNetwork } from './actions.js';
 import { CfgEngine } from './engine.js';
 
@@ -17,9 +20,12 @@ const monitoring: PluginMonitoring<CfgEngine> = {
 
 export function cfgPlugin(actions: CfgActions, network: CfgNetwork): Plugin {
   return corePlugin(1, 'cfg', {
-    requires: ['cmap'],
     monitoring,
-    create: ({ ring, log, clock, capability }) =>
-      new CfgEngine({ ring, logger: log, clock, map: capability<CmapEngine>('cmap').map, network, actions }),
+    module: engineModule({
+      uses: { cmap: CMAP },
+      provides: [CFG, tokens.NodeControl, NODE_STOPPER, ADMINISTERED],
+      create: ({ ring, log, clock }, { cmap }) =>
+        new CfgEngine({ ring, logger: log, clock, map: cmap.map, network, actions }),
+    }),
   });
 }

@@ -1,6 +1,6 @@
 import { CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { Client, RequestHandler } from '../../host/contract/service-engine.js';
+import type { Client, RequestHandler } from '../../host/contract/client-handling.js';
 import { requestHandlers, type Refusals } from '../handlers.js';
 import type { Outbox } from '../../host/contract/outbox.js';
 import { response, textAt } from '../../client/protocol/packet.js';

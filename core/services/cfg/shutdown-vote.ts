@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import { event, response } from '../../client/protocol/packet.js';
 import { ResponseId } from './requests.js';
 

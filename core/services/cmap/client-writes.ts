@@ -2,7 +2,7 @@ import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { printable } from '../../base/printable.js';
 import { describeClient, logAdministrative } from '../../host/clients/request-rights.js';
-import { RequestPostponed, type Client } from '../../host/contract/service-engine.js';
+import { RequestPostponed, type Client } from '../../host/contract/client-handling.js';
 import { typeName } from './protocol.js';
 import type { Refusals } from '../handlers.js';
 import type { Icmap, KeyMap } from './icmap.js';

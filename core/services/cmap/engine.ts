@@ -1,7 +1,9 @@
 import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
-import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/contract/service-engine.js';
+import type { Client, RequestHandler } from '../../host/contract/client-handling.js';
+import type { ServiceEngine } from '../../host/contract/service-engine.js';
+import type { ServiceRing } from '../../host/contract/service-ring.js';
 import type { SyncParticipant } from '../../host/sync/participant.js';
 import type { Configuration, MessageReceiver } from '../../base/ring.js';
 import { Refusals, ringHandlers } from '../handlers.js';

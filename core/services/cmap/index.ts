@@ -1,5 +1,8 @@
+import { engineModule } from '../../host/contract/engine-module.js';
 import type { Plugin, PluginContext } from '../../host/contract/plugin.js';
+import { REPLICATED_REQUESTS } from '../../host/contract/roles.js';
 import { corePlugin } from '../core-plugin.js';
+import { CMAP } from '../tokens.js';
 import { markReadOnlyKeys, setEntries, type ConfigurationEntry } from './configuration.js';
 import { CmapEngine, type CmapDependencies } from './engine.js';
 
@@ -22,12 +25,15 @@ export interface CmapOptions extends Omit<CmapDependencies, 'ring' | 'logger'> {
 export function cmapPlugin(options: CmapOptions): Plugin {
   const { map, entries } = options;
   return corePlugin(0, 'cmap', {
-    create: (context) => {
-      const { ring, log } = context;
-      options.begin?.(context);
-      setEntries(map, entries);
-      markReadOnlyKeys(map);
-      return new CmapEngine({ ...options, ring, logger: log });
-    },
+    module: engineModule({
+      provides: [CMAP, REPLICATED_REQUESTS],
+      create: (context) => {
+        const { ring, log } = context;
+        options.begin?.(context);
+        setEntries(map, entries);
+        markReadOnlyKeys(map);
+        return new CmapEngine({ ...options, ring, logger: log });
+      },
+    }),
   });
 }

@@ -1,7 +1,7 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import { isMaskedKey } from '../../base/passwords.js';
-import type { Client, RequestHandler } from '../../host/contract/service-engine.js';
+import type { Client, RequestHandler } from '../../host/contract/client-handling.js';
 import { requestHandlers, type Refusals } from '../handlers.js';
 import { event, response, RESPONSE_HEADER, textAt } from '../../client/protocol/packet.js';
 import { ADJUST_AND_GET_BYTES, ResponseId, VALUE_LIMIT, ValueType, textOf } from './protocol.js';

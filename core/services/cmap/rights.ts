@@ -1,7 +1,7 @@
 import { CLUSTER_LINES_KEY } from '../../base/cluster-document.js';
 import { allows } from '../../base/grant.js';
 import { isDocumentKey, isMaskedKey, shownText } from '../../base/passwords.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import { ValueType, stringValue, textOf, type CmapValue } from './protocol.js';
 
 /**

@@ -1,7 +1,7 @@
 import { isCmapKey } from '../../base/cmap-key.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { Turns } from '../../base/turns.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import { ValueType, adjustedValue, checkValue, sameValue, type CmapValue } from '../cmap/protocol.js';
 import { MAX_PATH_LENGTH } from './protocol.js';
 import type { ClientWrites } from '../cmap/client-writes.js';

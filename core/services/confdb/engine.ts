@@ -3,7 +3,8 @@ import type { Logger } from '../../base/logger.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Steps, Turns } from '../../base/turns.js';
-import type { Client, RequestHandler, ServiceEngine } from '../../host/contract/service-engine.js';
+import type { Client, RequestHandler } from '../../host/contract/client-handling.js';
+import type { ServiceEngine } from '../../host/contract/service-engine.js';
 import { ValueType } from '../cmap/protocol.js';
 import {
   EVENT_KINDS,

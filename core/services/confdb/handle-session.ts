@@ -1,5 +1,5 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import { ValueType, readNumber, stringValue, type CmapValue } from '../cmap/protocol.js';
 import { Cursor, nameOf, segmentOf, type EventKind, type Fields, type HandleRequest } from './protocol.js';
 import { CONFIGURED_VALUE_LIMIT } from '../cmap/configuration.js';

@@ -1,6 +1,6 @@
 import { isCmapKey } from '../../base/cmap-key.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import { VALUE_LIMIT, type CmapValue, type ValueType } from '../cmap/protocol.js';
 import { ListPart, PAGE_NAMES, type EventKind, type Fields, type PathRequest } from './protocol.js';
 import { mayRead } from '../cmap/rights.js';

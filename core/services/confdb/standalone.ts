@@ -2,7 +2,7 @@ import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { MessageView } from '../../base/message-view.js';
 import type { TurnTask } from '../../base/turns.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import { ClientWrites } from '../cmap/client-writes.js';
 import { replaceEntries, requireTypes, type ConfigurationEntry } from '../cmap/configuration.js';
 import { Icmap } from '../cmap/icmap.js';

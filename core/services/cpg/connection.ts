@@ -1,4 +1,4 @@
-import { RequestPostponed, type Client } from '../../host/contract/service-engine.js';
+import { RequestPostponed, type Client } from '../../host/contract/client-handling.js';
 import type { Iteration } from './iteration.js';
 import { multicastHead } from './protocol.js';
 import { REQUEST_HEADER } from '../../client/protocol/packet.js';

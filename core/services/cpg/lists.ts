@@ -1,7 +1,7 @@
 import { concat } from '../../base/bytes.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import type { Guarantee } from '../../base/ring.js';
-import type { ServiceRing } from '../../host/contract/service-engine.js';
+import type { ServiceRing } from '../../host/contract/service-ring.js';
 import { RingFn, Size } from './protocol.js';
 import { aligned, entryData, nextEntry } from '../../client/protocol/list.js';
 import type { Outbox } from '../../host/contract/outbox.js';

@@ -1,7 +1,7 @@
 import { setU32 } from '../../base/bytes.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { RingId } from '../../base/ring.js';
-import type { ServiceRing } from '../../host/contract/service-engine.js';
+import type { ServiceRing } from '../../host/contract/service-ring.js';
 import { RingFn, type Address } from './protocol.js';
 import { REQUEST_HEADER } from '../../client/protocol/packet.js';
 import type { Hold } from './hold-message.js';

@@ -2,12 +2,8 @@ import { CsErrorCode } from '../../base/errors.js';
 import { allows, denial, type NameRight } from '../../base/grant.js';
 import type { MessageView } from '../../base/message-view.js';
 import { describeClient } from '../../host/clients/request-rights.js';
-import {
-  RequestPostponed,
-  type Client,
-  type RequestHandler,
-  type ServiceRing,
-} from '../../host/contract/service-engine.js';
+import { RequestPostponed, type Client, type RequestHandler } from '../../host/contract/client-handling.js';
+import type { ServiceRing } from '../../host/contract/service-ring.js';
 import { Guarantee } from '../../base/ring.js';
 import { requestHandlers, type Refusals } from '../handlers.js';
 import type { Outbox } from '../../host/contract/outbox.js';

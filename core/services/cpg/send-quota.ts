@@ -1,4 +1,4 @@
-import { RequestPostponed } from '../../host/contract/service-engine.js';
+import { RequestPostponed } from '../../host/contract/client-handling.js';
 
 /** The longest wait of a sender. With a program's own pause between retries, it stays below a second. */
 export const QUOTA_PERIOD_MS = 600;

@@ -1,6 +1,6 @@
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
-import { ringExtension, type ServiceRing } from '../../host/contract/service-engine.js';
+import { ringExtension, type ServiceRing } from '../../host/contract/service-ring.js';
 import type { SyncParticipant } from '../../host/sync/participant.js';
 import type { RingId } from '../../base/ring.js';
 import { downlistBody, joinlistBody, LISTS, nameAt, Reason, RingFn, Size } from './protocol.js';

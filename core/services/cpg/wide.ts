@@ -1,6 +1,6 @@
 import type { MessageView } from '../../base/message-view.js';
 import type { Guarantee } from '../../base/ring.js';
-import type { RequestPostponed } from '../../host/contract/service-engine.js';
+import type { RequestPostponed } from '../../host/contract/client-handling.js';
 import type { Hold } from './hold-message.js';
 import type { Membership } from './membership.js';
 import type { DeliveredMessage, OutsideNodes } from './outside.js';

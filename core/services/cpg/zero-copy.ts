@@ -1,7 +1,7 @@
 import { viewOf } from '../../base/bytes.js';
 import { CsErrorCode, messageOf } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import { textAt } from '../../client/protocol/packet.js';
 import { FRAGMENT_LIMIT } from './protocol.js';
 

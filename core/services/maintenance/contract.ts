@@ -1,5 +1,5 @@
-import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Departure, ServiceAnswer } from '../../host/contract/departure.js';
+import { capability, role } from '../../host/contract/tokens.js';
 import type { PluginHost } from '../../host/loading/plugin-host.js';
 
 export const MAINTENANCE = 'maintenance';
@@ -28,14 +28,13 @@ export interface Maintenance {
   workloadsAdded?(): void;
 }
 
+export const MAINTAINER = role<Maintenance>('Maintainer');
+
 /** Undefined unless the service runs. */
 export function maintenanceOf(host: PluginHost): Maintenance | undefined {
-  const service = host.service(MAINTENANCE);
-  return service?.running === true && service.id === SERVICE_IDS.maintenance
-    ? (service.engine as unknown as Maintenance)
-    : undefined;
+  return host.runningEngine(MAINTAINER);
 }
 
-/** The capability that finds out why this node could not start again. It calls `done` in a later turn, with '' if it could. */
-export const START_CHECK = 'startCheck';
+/** Finds out why this node could not start again. It calls `done` in a later turn, with '' if it could. */
 export type StartCheck = (done: (problem: string) => void) => void;
+export const START_CHECK = capability<StartCheck>('startCheck');

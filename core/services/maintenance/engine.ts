@@ -3,7 +3,6 @@ import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 import { stays, type Departure, type DepartureAnswer, type ServiceAnswer } from '../../host/contract/departure.js';
 import { Outbox } from '../../host/contract/outbox.js';
-import { STOP_PEERS } from '../../host/stopping/planned-stop.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
 import type { PluginHost } from '../../host/loading/plugin-host.js';
 import type { ServiceEngine } from '../../host/contract/service-engine.js';
@@ -45,7 +44,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
   readonly sync = this;
   readonly messages: readonly MessageReceiver[];
   readonly members = new Members();
-  readonly [STOP_PEERS]: Stopping;
+  readonly stopPeers: Stopping;
   private readonly outbox: Outbox;
   private readonly queries: Queries;
   private readonly workloads: Workloads;
@@ -64,7 +63,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
     this.queries = new Queries(clock, this.members, (query) => this.outbox.send(Fn.QUERY, Query.encode(query)));
     this.workloads = new Workloads(() => host().services);
     this.timer = clock.timer(() => this.proceed());
-    this[STOP_PEERS] = new Stopping(context, this.members, this.queries, () => this.announce());
+    this.stopPeers = new Stopping(context, this.members, this.queries, () => this.announce());
     const onThisRing =
       <M extends { ring: number }>(
         codec: { decode(bytes: Uint8Array): M },
@@ -117,7 +116,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
   /** Without a quorum provider, nothing else objects to an empty cluster. */
   checkDeparture(departure: Departure): DepartureAnswer {
     const { members, context } = this;
-    if (!this[STOP_PEERS].isStable) return { obstacle: RING_CHANGES };
+    if (!this.stopPeers.isStable) return { obstacle: RING_CHANGES };
     const remaining = members.all.filter((node) => stays(departure, node));
     if (remaining.length > 0) return departure.kind === 'removal' ? this.checkFailedServices(remaining) : {};
     const { votes, ownVotes, expectedVotes } = context.cluster!.rules();
@@ -131,7 +130,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
     const cause = `the maintenance service has stopped on node ${this.context.nodeId}`;
     this.outbox.close();
     // Nobody could end the drain of a node that goes on without this service.
-    if (this[STOP_PEERS].phase === StopPhase.RUNNING) for (const drain of this.drains.values()) drain.end();
+    if (this.stopPeers.phase === StopPhase.RUNNING) for (const drain of this.drains.values()) drain.end();
     this.queries.failAll(cause);
     this.answer(() => true, cause);
     for (const done of this.resuming.splice(0)) done(cause);
@@ -195,7 +194,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
   private ownState(): Uint8Array {
     return MemberState.encode({
       ring: this.members.ring,
-      stop: this[STOP_PEERS].phase,
+      stop: this.stopPeers.phase,
       requests: [...this.waiters],
       drains: [...this.drains.values()].map(({ state }) => state),
     });
@@ -210,7 +209,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
   }
 
   private proceed(): void {
-    const { isStable } = this[STOP_PEERS];
+    const { isStable } = this.stopPeers;
     if (isStable) this.runDrains();
     for (const waiter of [...this.waiters]) {
       const text = isStable ? this.members.drains.find(({ node }) => node === waiter.node)?.text : RING_CHANGES;

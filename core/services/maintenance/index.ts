@@ -1,8 +1,10 @@
 import { SERVICE_IDS } from '../../base/service-table.js';
+import { engineModule, onlyIf } from '../../host/contract/engine-module.js';
 import type { Plugin } from '../../host/contract/plugin.js';
+import { STOP_COORDINATOR } from '../../host/contract/roles.js';
 import type { PluginHost } from '../../host/loading/plugin-host.js';
 import { corePlugin } from '../core-plugin.js';
-import { MAINTENANCE, START_CHECK } from './contract.js';
+import { MAINTAINER, MAINTENANCE, START_CHECK } from './contract.js';
 import { MaintenanceEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
 
@@ -10,8 +12,10 @@ import { monitoring } from './monitoring.js';
 export function maintenancePlugin(host: () => PluginHost, checksStart = false): Plugin {
   return corePlugin(SERVICE_IDS.maintenance, MAINTENANCE, {
     monitoring,
-    ...(checksStart && { requires: [START_CHECK] }),
-    create: (context) =>
-      new MaintenanceEngine(context, host, checksStart ? context.capability(START_CHECK) : undefined),
+    module: engineModule({
+      uses: { startCheck: onlyIf(checksStart, START_CHECK) },
+      provides: [MAINTAINER, STOP_COORDINATOR],
+      create: (context, { startCheck }) => new MaintenanceEngine(context, host, startCheck),
+    }),
   });
 }

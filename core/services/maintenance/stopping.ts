@@ -1,6 +1,6 @@
 import type { Departure, ServiceAnswer } from '../../host/contract/departure.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
-import type { StopPeers } from '../../host/stopping/planned-stop.js';
+import type { StopPeers } from '../../host/contract/roles.js';
 import { MAINTENANCE } from './contract.js';
 import type { Members } from './members.js';
 import { StopPhase } from './messages.proto.js';

@@ -1,7 +1,8 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageReceiver } from '../../base/ring.js';
-import type { ServiceEngine, ServiceRing } from '../../host/contract/service-engine.js';
+import type { ServiceEngine } from '../../host/contract/service-engine.js';
+import type { ServiceRing } from '../../host/contract/service-ring.js';
 import { Outbox } from '../../host/contract/outbox.js';
 import type { Icmap } from '../cmap/icmap.js';
 import { Refusals, ringHandlers } from '../handlers.js';

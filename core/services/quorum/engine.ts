@@ -1,8 +1,10 @@
 import { CsErrorCode } from '../../base/errors.js';
 import type { Ballot } from '../../base/leases.js';
 import type { Logger } from '../../base/logger.js';
+import type { QuorumReport, QuorumSeat } from '../../base/quorum-report.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { Client, RequestHandler, ServiceEngine } from '../../host/contract/service-engine.js';
+import type { Client, RequestHandler } from '../../host/contract/client-handling.js';
+import type { ServiceEngine } from '../../host/contract/service-engine.js';
 import type { SyncParticipant } from '../../host/sync/participant.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { Refusals, requestHandlers } from '../handlers.js';
@@ -14,21 +16,6 @@ export interface QuorumDependencies {
   readonly provided: boolean;
   /** The node reports on a remote ring, as a satellite does, and gets the membership from its provider. Default: false. */
   readonly isRemote?: boolean;
-}
-
-/** A provider's decision: whether this node is quorate, and with which members. */
-export interface QuorumReport {
-  readonly quorate: boolean;
-  readonly members: readonly number[];
-  readonly ringId: RingId;
-  /** An early report of lost quorum, before synchronization. The members' joint decision follows. */
-  readonly interim?: boolean;
-}
-
-/** The `quorum` capability, through which a provider reports its decisions. */
-export interface QuorumSeat {
-  /** Call it at the end of each synchronization, whenever quorum changes in between, and as soon as quorum is lost. */
-  decide(report: QuorumReport): void;
 }
 
 const ResponseId = {

@@ -1,5 +1,9 @@
+import { engineModule } from '../../host/contract/engine-module.js';
 import type { Plugin } from '../../host/contract/plugin.js';
+import { QUORUM } from '../../host/contract/roles.js';
+import { tokens } from '../../host/contract/tokens.js';
 import { corePlugin } from '../core-plugin.js';
+import { QUORUM_ENGINE } from '../tokens.js';
 import { QuorumEngine } from './engine.js';
 
 export { QuorumEngine } from './engine.js';
@@ -10,6 +14,9 @@ export { QuorumEngine } from './engine.js';
  */
 export function quorumPlugin(provided: boolean, isRemote = false): Plugin {
   return corePlugin(3, 'quorum', {
-    create: ({ log }) => new QuorumEngine({ logger: log, provided, isRemote }),
+    module: engineModule({
+      provides: [QUORUM_ENGINE, QUORUM, tokens.QuorumSeat],
+      create: ({ log }) => new QuorumEngine({ logger: log, provided, isRemote }),
+    }),
   });
 }

@@ -1,7 +1,9 @@
+import { engineModule } from '../../host/contract/engine-module.js';
 import type { Plugin } from '../../host/contract/plugin.js';
-import type { CmapEngine } from '../cmap/engine.js';
+import { ADMINISTERED, QUORUM_PROVIDER } from '../../host/contract/roles.js';
+import { tokens } from '../../host/contract/tokens.js';
 import { corePlugin } from '../core-plugin.js';
-import type { QuorumEngine } from '../quorum/engine.js';
+import { CMAP, VOTEQUORUM, VOTEQUORUM_OBSERVER } from '../tokens.js';
 import { VotequorumEngine } from './engine.js';
 import { VotequorumObserver } from './observer.js';
 
@@ -11,20 +13,22 @@ export { flagNames } from './requests.js';
 /** The plugin for a node without a vote, which reports the ring's count. */
 export function votequorumObserverPlugin(): Plugin {
   return corePlugin(5, 'votequorum', {
-    create: ({ nodeId, log }) => new VotequorumObserver(nodeId, log),
+    module: engineModule({
+      provides: [VOTEQUORUM_OBSERVER],
+      create: ({ nodeId, log }) => new VotequorumObserver(nodeId, log),
+    }),
   });
 }
 
 /** The votequorum provider plugin. It reads its configuration from cmap. */
 export function votequorumPlugin(): Plugin {
   return corePlugin(5, 'votequorum', {
-    requires: ['cmap', 'quorum'],
     ringExtensions: ['membershipHints'],
-    create: (context) => {
-      const { ring, log, clock, store } = context;
-      const { map } = context.capability<CmapEngine>('cmap');
-      const quorum = context.capability<QuorumEngine>('quorum');
-      return new VotequorumEngine({ ring, logger: log, clock, store, map, report: (report) => quorum.decide(report) });
-    },
+    module: engineModule({
+      uses: { cmap: CMAP, quorum: tokens.QuorumSeat },
+      provides: [VOTEQUORUM, QUORUM_PROVIDER, ADMINISTERED],
+      create: ({ ring, log, clock, store }, { cmap: { map }, quorum }) =>
+        new VotequorumEngine({ ring, logger: log, clock, store, map, report: (report) => quorum.decide(report) }),
+    }),
   });
 }

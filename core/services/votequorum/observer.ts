@@ -1,7 +1,8 @@
 import { CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
-import type { Client, RequestHandler, ServiceEngine } from '../../host/contract/service-engine.js';
+import type { Client, RequestHandler } from '../../host/contract/client-handling.js';
+import type { ServiceEngine } from '../../host/contract/service-engine.js';
 import { REQUEST_HEADER } from '../../client/protocol/packet.js';
 import { InfoFlag, NodeState, QDEVICE_NODE_ID } from './protocol.js';
 import { Refusals, requestHandlers } from '../handlers.js';

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { DeviceVote } from '../../host/contract/durability.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import type { NodeRecord } from './electorate.js';
 import { NodeFlag } from './protocol.js';
 

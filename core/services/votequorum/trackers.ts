@@ -1,6 +1,6 @@
 import { CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { Client } from '../../host/contract/service-engine.js';
+import type { Client } from '../../host/contract/client-handling.js';
 import type { RingId } from '../../base/ring.js';
 import { Track, event } from '../../client/protocol/packet.js';
 import type { Electorate } from './electorate.js';

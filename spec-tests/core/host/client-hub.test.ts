@@ -7,7 +7,7 @@ import type { ClientService } from '../../../core/host/clients/client-service.js
 import type { ClientSession } from '../../../core/host/clients/client-session.js';
 import type { ClientChannel } from '../../../core/host/contract/client-transport.js';
 import { connectLocally } from '../../../core/host/clients/local-connection.js';
-import { RequestPostponed, type Client } from '../../../core/host/contract/service-engine.js';
+import { RequestPostponed, type Client } from '../../../core/host/contract/client-handling.js';
 import { FakeClock } from '../../support/fake-clock.js';
 
 const root = { pid: 1, uid: 0, gid: 0 };

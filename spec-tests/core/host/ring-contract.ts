@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { Guarantee, formatRingId, type Configuration, type Ring, type RingGroup } from '../../../core/base/ring.js';
-import type { RingExtensionName, ServiceEngine } from '../../../core/host/contract/service-engine.js';
+import type { RingExtensionName } from '../../../core/host/contract/service-ring.js';
+import type { ServiceEngine } from '../../../core/host/contract/service-engine.js';
 import { ServiceHost } from '../../../core/host/service-host.js';
 import { silentLogger } from '../../../core/base/logger.js';
 import type { Clock } from '../../../core/base/clock.js';

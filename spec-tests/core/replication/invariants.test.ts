@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { InvariantViolation, invariant } from '../../../core/base/invariant.js';
 import { Guarantee } from '../../../core/base/ring.js';
 import type { PluginContext } from '../../../core/host/contract/plugin.js';
-import type { ServiceRing } from '../../../core/host/contract/service-engine.js';
+import type { ServiceRing } from '../../../core/host/contract/service-ring.js';
 import { turnsOf } from '../../../core/host/turns/scheduler.js';
 import { CatchUp } from '../../../core/replication/catch-up.js';
 import { Expiries } from '../../../core/replication/expiries.js';

@@ -1,5 +1,6 @@
 import { MessageView } from '../../../core/base/message-view.js';
-import type { ServiceEngine, ServiceRing, ServiceRingExtensions } from '../../../core/host/contract/service-engine.js';
+import type { ServiceEngine } from '../../../core/host/contract/service-engine.js';
+import type { ServiceRing, ServiceRingExtensions } from '../../../core/host/contract/service-ring.js';
 
 /** A message an engine multicast, without its header. */
 export interface Multicast {

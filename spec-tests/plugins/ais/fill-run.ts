@@ -1,10 +1,11 @@
-import type { Capabilities, Plugin, PluginContext } from '../../../core/sdk/index.js';
+import type { Capabilities, Plugin } from '../../../core/sdk/index.js';
 import type { SimulatedCluster } from '../../../core/sdk/testing/cluster.js';
 import ckpt from '../../../plugins/ckpt/index.js';
 import evt from '../../../plugins/evt/index.js';
 import lck from '../../../plugins/lck/index.js';
 import msg from '../../../plugins/msg/index.js';
 import { MinimalCluster } from '../../support/sim/minimal-cluster.js';
+import { wrapEngine } from '../../support/wrap-engine.js';
 import { FILLERS, fill } from './fillers.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../system/sim/cluster-run.js';
 
@@ -19,11 +20,10 @@ export function runFills(seed: number): Promise<ServiceRunResult> {
 }
 
 export function withHeap(plugin: Plugin, bytes: number): Plugin {
-  const create = (context: PluginContext) => {
+  return wrapEngine(plugin, (context, create) => {
     const machine = Object.create(context.machine, { heapBytes: { value: () => bytes } }) as typeof context.machine;
-    return plugin.create!({ ...context, machine });
-  };
-  return { ...plugin, create };
+    return create({ ...context, machine });
+  });
 }
 
 class FillRun extends ClusterRun {

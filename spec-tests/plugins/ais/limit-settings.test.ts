@@ -1,11 +1,12 @@
 import { expect } from 'chai';
-import { SA_TIME_END, type Capabilities, type ConfigurationView, type Plugin, type PluginContext } from 'chorale/sdk';
+import { SA_TIME_END, type Capabilities, type ConfigurationView, type Plugin } from 'chorale/sdk';
 import ckpt from '../../../plugins/ckpt/index.js';
 import evt, { LimitId as EvtLimit } from '../../../plugins/evt/index.js';
 import lck, { LimitId as LckLimit, LockMode, LockStatus, ResourceOpenFlags } from '../../../plugins/lck/index.js';
 import msg, { GroupPolicy, LimitId as MsgLimit } from '../../../plugins/msg/index.js';
 import type { MsgEngine } from '../../../plugins/msg/engine.js';
 import { B_01_01 } from '../../../core/client/library.js';
+import { wrapEngine } from '../../support/wrap-engine.js';
 import { AisCluster } from './cluster.js';
 import { libraries } from './libraries.js';
 import { CREATE, MsgCluster, PERSISTENT, attributes, text } from '../msg/cluster.js';
@@ -37,15 +38,15 @@ async function clusterWith(plugin: Plugin, settings: readonly Settings[], start?
   const cmaps = settings.map((one) => new Cmap({ ...one }));
   const engines = new Map<number, MsgEngine>();
   const log: string[] = [];
-  const create = (context: PluginContext) => {
+  const watched = wrapEngine(plugin, (context, create) => {
     const logger = Object.create(context.log, { log: { value: (_: string, line: string) => log.push(line) } }) as never;
-    const engine = plugin.create!({ ...context, log: logger });
+    const engine = create({ ...context, log: logger });
     engines.set(context.nodeId, engine as MsgEngine);
     return engine;
-  };
+  });
   const ais = await AisCluster.of(
     settings.map((_one, index) => index + 1),
-    [{ ...plugin, create }],
+    [watched],
     { capabilities: (node) => cmaps[node - 1]!.capabilities, ...(start && { start }) },
   );
   const cause = async (call: () => Promise<unknown>): Promise<string> => (await ais.error(call)).message;

@@ -1,8 +1,9 @@
 // @simulation
 import { expect } from 'chai';
-import { B_01_01, SA_TIME_END, type PluginContext } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END } from 'chorale/sdk';
 import ckpt from '../../../plugins/ckpt/index.js';
 import evt, { EvtLibrary } from '../../../plugins/evt/index.js';
+import { wrapEngine } from '../../support/wrap-engine.js';
 import { runFills, withHeap } from './fill-run.js';
 import { range } from '../../support/effort.js';
 import { AisCluster } from './cluster.js';
@@ -19,10 +20,7 @@ describe('the overhead of the SA Forum services', () => {
 
   it('is not limited while a member does not count it', async () => {
     const announcement = () => new TextEncoder().encode('{}');
-    const older = {
-      ...ckpt,
-      create: (context: PluginContext) => Object.assign(ckpt.create!(context), { announcement }),
-    };
+    const older = wrapEngine(ckpt, (context, create) => Object.assign(create(context), { announcement }));
     const ais = await AisCluster.of([1, 2], (node) => [node === 1 ? withHeap(ckpt, HEAP) : older]);
     const filler = await ais.settled(FILLERS.ckpt(ais.cluster.program(1), 1));
     expect(await ais.settled(fill(filler, 0, 50))).to.include({ count: 50 });

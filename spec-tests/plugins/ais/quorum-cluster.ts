@@ -6,6 +6,7 @@ import evtPlugin, { EvtLibrary, SA_EVT_EVENTID_LOST, type EvtCallbacks } from '.
 import lckPlugin, { LckLibrary, LockMode, LockStatus } from '../../../plugins/lck/index.js';
 import msgPlugin, { MsgLibrary, OpenFlags, CreationFlags as QueueFlags } from '../../../plugins/msg/index.js';
 import { RuleCluster, type RuleClusterOptions } from '../../core/host/authority/rule-cluster.js';
+import { wrapEngine } from '../../support/wrap-engine.js';
 
 export const AisProperty = {
   ONE_HOLDER: 'AIS quorum: an exclusive lock has one holder',
@@ -42,12 +43,12 @@ export class AisQuorumCluster extends RuleCluster {
 
   constructor(options: RuleClusterOptions) {
     const merges = { count: 0 };
-    const create: typeof ckptPlugin.create = (context) => {
-      const engine = ckptPlugin.create!(context);
+    const ckpt = wrapEngine(ckptPlugin, (context, create) => {
+      const engine = create(context);
       const merge = Reflect.get(engine, 'mergeInSteps') as (branches: unknown) => unknown;
       return Object.assign(engine, { mergeInSteps: (all: unknown) => (merges.count++, merge.call(engine, all)) });
-    };
-    const plugins = [{ ...ckptPlugin, create }, evtPlugin, lckPlugin, msgPlugin];
+    });
+    const plugins = [ckpt, evtPlugin, lckPlugin, msgPlugin];
     super({ ...options, plugins: () => plugins, keys: { 'ais.require_quorum': 'yes' } });
     this.merges = merges;
     this.random = new Random(options.seed ?? 1, 'programs');

@@ -3,6 +3,7 @@ import type { Clock, Timer } from '../../../core/base/clock.js';
 import { cmapPlugin, Icmap, StatisticsMap, ValueType } from '../../../core/services/cmap/index.js';
 import { quorumPlugin } from '../../../core/services/quorum/index.js';
 import { votequorumPlugin } from '../../../core/services/votequorum/index.js';
+import { wrapEngine } from '../../support/wrap-engine.js';
 
 /** How many votes each node has. */
 export type Votes = ReadonlyMap<number, number>;
@@ -41,5 +42,5 @@ export function withRequireQuorum(
     keys: () => [],
     follow: (_prefix: string, changed: (key: string) => void) => void followers.push(changed),
   };
-  return { ...plugin, create: (context) => plugin.create!({ ...context, configuration }) };
+  return wrapEngine(plugin, (context, create) => create({ ...context, configuration }));
 }

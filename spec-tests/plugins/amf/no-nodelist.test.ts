@@ -4,19 +4,17 @@ import type { SimulatedCluster } from '../../../core/sdk/testing/cluster.js';
 import amfPlugin from '../../../plugins/amf/index.js';
 import { STORE, storePlugin, type AmfStore } from '../../../plugins/amf/storage/store.js';
 import { MinimalCluster } from '../../support/sim/minimal-cluster.js';
+import { wrapEngine } from '../../support/wrap-engine.js';
 import { modelM } from './cluster.js';
 import { AmfMachine } from './machine.js';
 
 const nodes = [1, 2, 3];
 
 function withoutNodelist(plugin: Plugin): Plugin {
-  return {
-    ...plugin,
-    create: (context) => {
-      const rules = () => ({ ...context.cluster!.rules(), votes: new Map(), expectedVotes: 0 });
-      return plugin.create!({ ...context, cluster: { ...context.cluster!, rules } });
-    },
-  };
+  return wrapEngine(plugin, (context, create) => {
+    const rules = () => ({ ...context.cluster!.rules(), votes: new Map(), expectedVotes: 0 });
+    return create({ ...context, cluster: { ...context.cluster!, rules } });
+  });
 }
 
 describe('AMF without a nodelist', () => {

@@ -10,6 +10,7 @@ import type { Files, PluginContext } from '../../../core/sdk/engine/index.js';
 import type { SimulatedCluster } from '../../../core/sdk/testing/cluster.js';
 import amfPlugin from '../../../plugins/amf/index.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
+import { wrapEngine } from '../../support/wrap-engine.js';
 import { QUICK_RING } from '../../system/sim/cluster-run.js';
 import { MinimalCluster } from '../../support/sim/minimal-cluster.js';
 import { quorumPlugins } from '../ais/quorum-plugins.js';
@@ -43,11 +44,9 @@ describe("AMF: corosync.conf's section at an upgrade", function () {
     const files: Files = new StoredFiles(new MachineStore({} as Store, {} as Machine, undefined, path));
     const active: string[] = [];
     const store: Store = { load: () => undefined, save: () => undefined };
-    const released = {
-      ...amfPlugin,
-      create: (context: PluginContext) =>
-        amfPlugin.create!(Object.create(context, { store: { value: store } }) as PluginContext),
-    };
+    const released = wrapEngine(amfPlugin, (context, create) =>
+      create(Object.create(context, { store: { value: store } }) as PluginContext),
+    );
     const machine = new AgentMachine(1, () => cluster, '');
     const cluster: SimulatedCluster = new MinimalCluster({
       nodes: [1],

@@ -1,5 +1,6 @@
 // @simulation
 import { expect } from 'chai';
+import { DEVICE_VOTES } from '../../../core/host/contract/roles.js';
 import { maintenanceOf } from '../../../core/services/maintenance/contract.js';
 import { maintenancePlugin } from '../../../core/services/maintenance/index.js';
 import { CmanCluster } from './cluster.js';
@@ -72,8 +73,7 @@ describe('cman: the planned stop of node 1, when node 2 needs a third vote', () 
   });
 
   it('treats an exception of the quorum provider as a bug of that plugin', async () => {
-    const { engine } = hostOf(1).services.find(({ name }) => name === 'cman')!;
-    engine.needsDeviceVotes = () => {
+    hostOf(1).engine(DEVICE_VOTES)!.needsDeviceVotes = () => {
       throw new Error('a bug');
     };
     // The simulator ends a run at a plugin's bug.

@@ -1,4 +1,4 @@
-import { definePlugin, type Capabilities, type ClusterElement, type Plugin } from 'chorale/sdk';
+import type { Capabilities, ClusterElement, Plugin } from 'chorale/sdk';
 import type { SimulatedCluster, SimulatedProcess } from 'chorale/testing';
 import type { SimMachine } from '../../../core/sdk/testing/machine/machine.js';
 import type { SimulatedWatchdog } from '../../../core/sdk/testing/machine/watchdog.js';
@@ -11,6 +11,7 @@ import fencePlugin, { openFence, type FenceClient } from '../../../plugins/fence
 import { bootMachine, machineOf } from '../../support/sim/machines.js';
 import { MinimalCluster } from '../../support/sim/minimal-cluster.js';
 import { UnleasedCluster } from '../../support/sim/unleased-cluster.js';
+import { wrapEngine } from '../../support/wrap-engine.js';
 
 type Attributes = Readonly<Record<string, string>>;
 
@@ -232,7 +233,7 @@ export class FenceCluster {
       follow: (changed: () => void) => void this.reloads.set(nodeId, changed),
     };
     const Engine = this.options.engine?.(nodeId) ?? FenceEngine;
-    return definePlugin({ ...fencePlugin, create: (context) => new Engine(context, source) });
+    return wrapEngine(fencePlugin, (context) => new Engine(context, source));
   }
 
   private install(nodeId: number): void {

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { CLUSTER_DOCUMENT_KEY, type ClusterElement, type PluginContext } from 'chorale/sdk/engine';
+import { definitionOf } from '../../../core/host/contract/engine-module.js';
 import hostCheck from '../../../plugins/fence/cli/host-check.js';
 import fencePlugin from '../../../plugins/fence/index.js';
 import { FenceCluster, device, methods } from './cluster.js';
@@ -16,7 +17,9 @@ const WORKING = fabric((port) => device('fabric', { port }));
 describe('fence: without a quorum provider', () => {
   it('refuses to start, because a lone node would switch all others off', () => {
     const context = { service: () => ({ hasProvider: false }) };
-    expect(() => fencePlugin.create!(context as unknown as PluginContext)).to.throw('provider: corosync_votequorum');
+    expect(() => definitionOf(fencePlugin.module)!.create(context as unknown as PluginContext, {})).to.throw(
+      'provider: corosync_votequorum',
+    );
   });
 });
 

@@ -1,6 +1,5 @@
 import {
   CLUSTER_DOCUMENT_KEY,
-  definePlugin,
   type Capabilities,
   type Clock,
   type ClusterElement,
@@ -26,6 +25,7 @@ import {
 import { votequorumPlugins, type QuorumKeys } from '../../core/replication/durable/journal-cluster.js';
 import { FaultyRecords, recordsOf } from '../../support/sim/faulty-records.js';
 import { bootMachine, machineOf } from '../../support/sim/machines.js';
+import { wrapEngine } from '../../support/wrap-engine.js';
 import { QUICK_RING } from '../../system/sim/cluster-run.js';
 import { MinimalCluster } from '../../support/sim/minimal-cluster.js';
 import { UnleasedCluster } from '../../support/sim/unleased-cluster.js';
@@ -262,28 +262,25 @@ export class ManagerCluster {
   }
 
   private plugin(nodeId: number): Plugin {
-    return definePlugin({
-      ...managerPlugin,
-      create: (context) => {
-        const { clock, log } = context;
-        const plain: ResourceAgents = { run: (call, done) => this.runAgent(nodeId, clock, call, done) };
-        const end = (file: string): void => this.killDetached(nodeId, identityOf(file));
-        const agents = this.options.verifiesStops === true ? verifiedAgents(context, plain, end) : plain;
-        const environment: Environment = {
-          load: (keys, done) => {
-            const finish = (): void => done(documentOf(keys).root, readConfiguration(documentOf(keys)));
-            const delayMs = this.loadMs.get(nodeId);
-            if (delayMs === undefined) finish();
-            else clock.timer(finish).start(delayMs);
-          },
-          createRunner: (events) => new LocalRunner(agents, clock, log, events, context.turns),
-        };
-        Object.assign(context.service?.<object>('fence') ?? {}, { isPresumed: (id: number) => this.presumed.has(id) });
-        return new ManagerEngine(
-          Object.create(context, { settings: { value: this.options.settings ?? {} } }),
-          environment,
-        );
-      },
+    return wrapEngine(managerPlugin, (context) => {
+      const { clock, log } = context;
+      const plain: ResourceAgents = { run: (call, done) => this.runAgent(nodeId, clock, call, done) };
+      const end = (file: string): void => this.killDetached(nodeId, identityOf(file));
+      const agents = this.options.verifiesStops === true ? verifiedAgents(context, plain, end) : plain;
+      const environment: Environment = {
+        load: (keys, done) => {
+          const finish = (): void => done(documentOf(keys).root, readConfiguration(documentOf(keys)));
+          const delayMs = this.loadMs.get(nodeId);
+          if (delayMs === undefined) finish();
+          else clock.timer(finish).start(delayMs);
+        },
+        createRunner: (events) => new LocalRunner(agents, clock, log, events, context.turns),
+      };
+      Object.assign(context.service?.<object>('fence') ?? {}, { isPresumed: (id: number) => this.presumed.has(id) });
+      return new ManagerEngine(
+        Object.create(context, { settings: { value: this.options.settings ?? {} } }),
+        environment,
+      );
     });
   }
 

@@ -1,5 +1,6 @@
 import type { ConfigurationView } from '../../../core/base/configuration.js';
 import type { Plugin } from '../../../core/host/contract/plugin.js';
+import { wrapEngine } from '../wrap-engine.js';
 import { UnleasedCluster } from './unleased-cluster.js';
 
 const SETTING = 'ais.require_quorum';
@@ -22,8 +23,5 @@ export function withoutQuorum(plugin: Plugin): Plugin {
     keys: (prefix) => given?.keys(prefix) ?? [],
     follow: (prefix, changed) => given?.follow(prefix, changed),
   });
-  return {
-    ...plugin,
-    create: (context) => plugin.create!({ ...context, configuration: viewOf(context.configuration) }),
-  };
+  return wrapEngine(plugin, (context, create) => create({ ...context, configuration: viewOf(context.configuration) }));
 }

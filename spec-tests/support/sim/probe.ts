@@ -1,7 +1,8 @@
 import type { MessageView } from '../../../core/base/message-view.js';
 import { definePlugin, type Plugin } from '../../../core/host/contract/plugin.js';
 import { REQUEST_HEADER } from '../../../core/client/protocol/packet.js';
-import type { ServiceEngine, ServiceRing } from '../../../core/host/contract/service-engine.js';
+import type { ServiceEngine } from '../../../core/host/contract/service-engine.js';
+import type { ServiceRing } from '../../../core/host/contract/service-ring.js';
 import type { SyncParticipant } from '../../../core/host/sync/participant.js';
 import type { Configuration, RingId } from '../../../core/base/ring.js';
 import { Digest } from './digest.js';

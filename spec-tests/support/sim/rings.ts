@@ -1,4 +1,4 @@
-import type { Capabilities, CapabilityUser } from '../../../core/host/contract/capabilities.js';
+import { provide, type Capabilities, type CapabilityUser } from '../../../core/host/contract/capabilities.js';
 import type { Plugin } from '../../../core/host/contract/plugin.js';
 import type { ChoraleNode } from '../../../core/daemon/node/node.js';
 import { backboneParameters } from '../../../core/features/rings/backbone/timeouts.js';
@@ -88,8 +88,8 @@ export class SimulatedRings {
       const dependenciesOf = (nodeId: number) => ({
         plugins: () => pluginsOf(nodeId, { ring }).map((plugin) => ({ plugin })),
         capabilities: () => ({
-          [RING_LINKS]: (user: CapabilityUser) => this.linksOf(nodeId, user),
-          [WIDE_LIST]: (user: CapabilityUser) => this.listOf(nodeId, user),
+          ...provide(RING_LINKS, (user: CapabilityUser) => this.linksOf(nodeId, user)),
+          ...provide(WIDE_LIST, (user: CapabilityUser) => this.listOf(nodeId, user)),
           ...options.capabilities?.(nodeId),
         }),
         ran,

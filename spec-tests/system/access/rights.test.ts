@@ -1,6 +1,9 @@
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
 import { NO_USER, type AccessRule } from '../../../core/base/grant.js';
+import { definitionOf } from '../../../core/host/contract/engine-module.js';
+import type { Administered } from '../../../core/host/contract/roles.js';
+import { capabilityNameOf } from '../../../core/host/contract/tokens.js';
 import { openCmap } from '../../../core/services/cmap/client/index.js';
 import { openCpg } from '../../../core/services/cpg/client/index.js';
 import { SessionClient } from '../../../core/client/session/session-client.js';
@@ -174,9 +177,10 @@ describe('the right that each operation needs', () => {
         const isGranted = granted === 'all' || granted.includes(idOf(one));
         expect(isGranted, `${service} ${name}`).to.equal(!['operator', 'admin'].includes(rows[name]!));
         if (engine.requests !== undefined && !isGranted)
-          expect(idOf(one) in (engine.administrativeRequests ?? {}), `${service} ${name}`).to.equal(
-            rows[name] === 'admin',
-          );
+          expect(
+            idOf(one) in ((engine as Partial<Administered>).administrativeRequests ?? {}),
+            `${service} ${name}`,
+          ).to.equal(rows[name] === 'admin');
       }
     }
   });
@@ -194,12 +198,17 @@ describe('the right that each operation needs', () => {
     const configuration = { get: () => undefined, keys: () => [], follow: () => undefined };
     const create: Plugin['create'] = (context) => {
       const capability = (wanted: string) => (wanted === 'configuration' ? configuration : idle);
-      engine = plugin.create!(Object.assign(Object.create(context), { capability }));
+      const { uses = {}, create } = definitionOf(plugin.module) ?? { create: plugin.create! };
+      const injected = Object.entries(uses).map(([key, wanted]) => [
+        key,
+        typeof wanted === 'object' ? () => wanted.select(() => []) : capability(capabilityNameOf(wanted)!),
+      ]);
+      engine = create(Object.assign(Object.create(context), { capability }), Object.fromEntries(injected));
       return { ...plugin.service, priority: 10, version: 0, messages: [] };
     };
     const one = new SimulatedCluster({
       nodes: [1],
-      plugins: () => [{ ...plugin, requires: [], auxiliaries: [], create }],
+      plugins: () => [{ name, version: '1', sdk: 1, service: plugin.service, create }],
     });
     one.start();
     one.close();

@@ -1,11 +1,10 @@
+import { engineModule, onlyIf } from '../../../host/contract/engine-module.js';
 import type { Plugin } from '../../../host/contract/plugin.js';
 import type { PluginMonitoring } from '../../../host/contract/plugin-monitoring.js';
-import { COORDINATION_SERVICE } from '../../coordination/protocol/service.js';
-import type { SessionEngine } from '../../../replication/sessions/session-engine.js';
-import type { CmapEngine } from '../../../services/cmap/index.js';
+import { CMAP, QUORUM_ENGINE } from '../../../services/tokens.js';
+import { COORDINATION } from '../../coordination/engine/token.js';
 import { MapPart } from '../../coordination/engine/map/part.js';
 import { corePlugin } from '../../../services/core-plugin.js';
-import type { QuorumEngine } from '../../../services/quorum/index.js';
 import { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine, type ClusterMapDependencies } from './engine.js';
 import { RefusingEngine } from './refusing-engine.js';
 
@@ -23,15 +22,15 @@ const monitoring: PluginMonitoring<ClusterMapEngine | RefusingEngine> = {
 /** The plugin that replicates the cmap keys beginning with `cluster.` to all members. */
 export function clusterMapPlugin({ isDurable, ...options }: ClusterMapOptions): Plugin {
   return corePlugin(CLUSTER_MAP_SERVICE_ID, 'clustermap', {
-    requires: ['cmap', 'quorum', ...(isDurable ? [COORDINATION_SERVICE.name] : [])],
     monitoring,
-    create: ({ ring, clock, turns, store, log, entropy, capability }) => {
-      const cmap = capability<CmapEngine>('cmap');
-      if (!isDurable) return new RefusingEngine({ ...options, cmap, logger: log });
-      const quorum = capability<QuorumEngine>('quorum');
-      const run = 1 + entropy.below(2 ** 32 - 1);
-      const durable = capability<SessionEngine>(COORDINATION_SERVICE.name).part(MapPart).clusterKeys;
-      return new ClusterMapEngine({ ...options, ring, clock, turns, store, logger: log, run, cmap, quorum, durable });
-    },
+    module: engineModule({
+      uses: { cmap: CMAP, quorum: QUORUM_ENGINE, coordination: onlyIf(isDurable, COORDINATION) },
+      create: ({ ring, clock, turns, store, log, entropy }, { cmap, quorum, coordination }) => {
+        if (coordination === undefined) return new RefusingEngine({ ...options, cmap, logger: log });
+        const run = 1 + entropy.below(2 ** 32 - 1);
+        const durable = coordination.part(MapPart).clusterKeys;
+        return new ClusterMapEngine({ ...options, ring, clock, turns, store, logger: log, run, cmap, quorum, durable });
+      },
+    }),
   });
 }

@@ -1,4 +1,5 @@
 import { serviceBudget } from '../../../base/budget-settings.js';
+import { requiredCapability } from '../../../host/contract/capabilities.js';
 import type { Departure, DepartureAnswer } from '../../../host/contract/departure.js';
 import type { Upgrade } from '../../../host/contract/durability.js';
 import type { PluginContext } from '../../../host/contract/plugin.js';
@@ -39,15 +40,7 @@ import { Reads } from './reads.js';
 import { definedRights } from './rights.js';
 import { DefinedState } from './state.js';
 import { Submissions, uidOf } from './submissions.js';
-import {
-  SERVICE_THREADS,
-  inlineThread,
-  limitsOf,
-  type Code,
-  type OpenThread,
-  type Thread,
-  type ThreadListener,
-} from './thread.js';
+import { SERVICE_THREADS, inlineThread, limitsOf, type Code, type Thread, type ThreadListener } from './thread.js';
 import type { Transaction } from './transaction.js';
 import { UsageTable } from './usage.js';
 import { candidatesOf, checkRemainingCode, failureOf, obstacleOf } from './versions.js';
@@ -295,7 +288,7 @@ export class DefinedEngine extends SessionEngine {
   /** The simulator replaces it with a thread that fails. */
   openThread = (code: Code, listener: ThreadListener): Thread =>
     'open' in code
-      ? this.context.capability<OpenThread>(SERVICE_THREADS)(code, listener)
+      ? requiredCapability(this.context, SERVICE_THREADS)(code, listener)
       : inlineThread(new Interpreter(code, this.inlineHost), this.clock, listener);
 
   propose(piece: Piece): void {

@@ -1,5 +1,6 @@
 import { definePlugin, type Plugin } from '../../../host/contract/plugin.js';
 import { DEFINITION } from '../../../client/protocol/sessions.js';
+import { capabilityNameOf } from '../../../host/contract/tokens.js';
 import { DefinedEngine } from './engine.js';
 import { monitoringOf } from './monitoring.js';
 import { SERVICE_THREADS, type Code } from './thread.js';
@@ -14,7 +15,7 @@ export function pluginOf<C extends Code>(code: C): Plugin & { readonly [DEFINITI
     version: String(version),
     sdk: 1,
     service: { id, name },
-    ...('open' in code && { requires: [SERVICE_THREADS] }),
+    ...('open' in code && { requires: [capabilityNameOf(SERVICE_THREADS)!] }),
     create: (context) => new DefinedEngine(context, code),
     monitoring: monitoringOf(name),
   });

@@ -1,6 +1,7 @@
 import { BUDGET_BYTES } from '../../../base/budget-settings.js';
 import type { Clock } from '../../../base/clock.js';
 import type { DEFINITION } from '../../../client/protocol/sessions.js';
+import { capability } from '../../../host/contract/tokens.js';
 import type { Defined, ServiceLimits } from '../protocol/definition.js';
 import type { HandlerLine } from './handler-log.js';
 import type { Interpreter } from './interpreter.js';
@@ -31,7 +32,7 @@ export interface ThreadedCode extends Outline {
 export type Code = (Definition | ThreadedCode) & { readonly isDeployed?: true };
 
 /** The capability through which an engine opens a thread, so that its events are recorded, and it ends with the engine. */
-export const SERVICE_THREADS = 'serviceThreads';
+export const SERVICE_THREADS = capability<OpenThread>('serviceThreads');
 export type OpenThread = (code: Pick<ThreadedCode, 'open'>, listener: ThreadListener) => Thread;
 
 /** Runs one encoded `Job` at a time. No event comes from within a method. */

@@ -1,9 +1,10 @@
+import { capability } from '../../../host/contract/tokens.js';
 import type { PluginHost } from '../../../host/loading/plugin-host.js';
 import type { MemberView, DeployedBundle } from '../../../client/protocol/deployment.js';
 import type { Code } from '../defined/thread.js';
 
 /** The capability that provides `DeploymentActions`. */
-export const DEPLOYMENT_ACTIONS = 'deploymentEffects';
+export const DEPLOYMENT_ACTIONS = capability<DeploymentActions>('deploymentEffects');
 
 /** The deployment service's use of the machine. No `done` is called from within a method. */
 export interface DeploymentActions {

@@ -15,6 +15,7 @@ import type { DeploymentActions, ServiceReport } from './contract.js';
 import type { DeploymentEngine } from './engine.js';
 import { Operations } from './operations.js';
 import { bundlesOf, viewOf, type Deployment } from './state.js';
+import { DEPLOYMENT_ENGINE } from './token.js';
 
 /** If a member has not loaded a new service within this time, a new ring shows who runs it. */
 const FIRST_ROUND_MS = 5000;
@@ -91,8 +92,7 @@ export class DeployedService {
       isDeployed: true,
       // The replica outlasts new deployments, and restarts of the deployment service.
       get deployment(): number | undefined {
-        const engine = host.service(deployments.name)?.engine as typeof deployments | undefined;
-        return engine?.current.services.get(name)?.revision;
+        return host.engine(DEPLOYMENT_ENGINE)?.current.services.get(name)?.revision;
       },
     } as const;
     const replacesBuiltIn = yieldsToDeployment(host.service(name)?.id);

@@ -16,13 +16,7 @@ import {
   type EngineIdentity,
   type OrderedContext,
 } from '../../../replication/replicated-engine.js';
-import {
-  DEPLOYMENT_ACTIONS,
-  type DeploymentActions,
-  type DeploymentNode,
-  type Report,
-  type ServiceReport,
-} from './contract.js';
+import type { DeploymentActions, DeploymentNode, Report, ServiceReport } from './contract.js';
 import { Coordinator } from './coordinator.js';
 import { Deletions } from './deletions.js';
 import { ExpectedNames } from './expected-names.js';
@@ -56,6 +50,7 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
   constructor(
     readonly context: PluginContext,
     readonly node: DeploymentNode,
+    actions: DeploymentActions,
     logLimits: EngineIdentity['logLimits'] = {},
   ) {
     super(
@@ -63,7 +58,6 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
       { id: DEPLOYMENTS_SERVICE_ID, name: DEPLOYMENTS, generation: GENERATION, logLimits },
       new DeploymentState(),
     );
-    const actions = context.capability<DeploymentActions>(DEPLOYMENT_ACTIONS);
     this.coordinator = new Coordinator(this);
     this.imports = new Imports(this, actions);
     this.loader = new Loader(this, actions);

@@ -1,6 +1,8 @@
 import { BUDGET_BYTES, MAP_BUDGET } from '../../../base/budget-settings.js';
 import { withWarnings } from '../../../base/conditions.js';
+import { engineModule } from '../../../host/contract/engine-module.js';
 import { definePlugin, type Plugin, type PluginContext } from '../../../host/contract/plugin.js';
+import { VOTER_STORE } from '../../../host/contract/roles.js';
 import { logRulesOf, nodesWithoutBudget } from '../../../migrations/log-rules/epoch-rules.js';
 import { COORDINATION_SERVICE } from '../protocol/service.js';
 import { DURABLE } from '../../../replication/durable/mode.js';
@@ -8,7 +10,7 @@ import { latestGeneration, rulesOf } from '../../../replication/rules.js';
 import { CallRights } from '../../../replication/sessions/call-rights.js';
 import type { PartFactory } from '../../../replication/sessions/part.js';
 import { SESSIONS, SessionEngine } from '../../../replication/sessions/session-engine.js';
-import type { WideTopics } from '../../rings/wide/topics.js';
+import { TOPIC_SERVICE, type WideTopics } from '../../rings/wide/topics.js';
 import { AgreedBudget } from '../budget/agreed-budget.js';
 import type { Usage } from '../budget/budget.js';
 import { BUDGET_METRICS, budgetConditions } from '../budget/monitoring.js';
@@ -20,11 +22,12 @@ import { MapPart } from './map/part.js';
 import { MembersPart, type NodeLookup } from './members.js';
 import { coordinationRights } from './rights.js';
 import { RULES } from './rules.js';
+import { COORDINATION } from './token.js';
 import { TopicsPart } from './topics.js';
 import { jobsMetric, queueConditions, queueList } from './queues/monitoring.js';
 import { QueuePart } from './queues/queue-part.js';
 
-class CoordinationEngine extends SessionEngine {
+export class CoordinationEngine extends SessionEngine {
   readonly grantedRequests = 'all';
   readonly servesSatellites = true;
   readonly budget: AgreedBudget;
@@ -81,7 +84,10 @@ export function coordinationPlugin(nodes: NodeLookup = () => undefined): Plugin 
     sdk: 1,
     service: COORDINATION_SERVICE,
     ringExtensions: ['contact'],
-    create: (context) => createEngine(context, nodes),
+    module: engineModule({
+      provides: [COORDINATION, VOTER_STORE, TOPIC_SERVICE],
+      create: (context) => createEngine(context, nodes),
+    }),
     monitoring: {
       status: (engine: CoordinationEngine) => withWarnings([...budgetConditions(engine), ...queueConditions(engine)]),
       lists: [lockList, queueList, mapList],

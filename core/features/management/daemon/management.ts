@@ -1,6 +1,7 @@
 import { loadConfig } from '../../../daemon/config/load.js';
 import type { ManageReplies, ManageRequest } from '../../../client/protocol/management.js';
 import { Refusal } from '../../../client/protocol/refusals.js';
+import { provide } from '../../../host/contract/capabilities.js';
 import { MANAGED_CONFIG, codeOf, refused, type Outcome, type Request } from '../engine/contract.js';
 import { managementPlugin } from '../engine/index.js';
 import { isChorale } from '../../../services/tuning/index.js';
@@ -28,7 +29,7 @@ export function serviceOf(daemon: Composition, work?: ConfigWork): Part {
         services: () => daemon.node.host.services,
       }),
     ],
-    capabilities: { [MANAGED_CONFIG]: (user) => managedConfigOf(user, daemon.get(portsPart).ports, work) },
+    capabilities: provide(MANAGED_CONFIG, (user) => managedConfigOf(user, daemon.get(portsPart).ports, work)),
   };
 }
 

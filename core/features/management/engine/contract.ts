@@ -1,8 +1,9 @@
 import type { RefusalCode } from '../../../client/protocol/refusals.js';
+import { capability } from '../../../host/contract/tokens.js';
 import type { Change, Summary } from './messages.proto.js';
 
 /** The name of the capability `ManagedConfig`. */
-export const MANAGED_CONFIG = 'managed configuration';
+export const MANAGED_CONFIG = capability<ManagedConfig>('managed configuration');
 
 /** A change that an operator or a joining host asks for. */
 export type ChangeRequest = ChangeStep & {

@@ -4,7 +4,8 @@ import { Guarantee, sameRing, type MessageReceiver, type RingId } from '../../..
 import { SERVICE_IDS } from '../../../base/service-table.js';
 import { stays, type Departure, type DepartureAnswer } from '../../../host/contract/departure.js';
 import { Outbox } from '../../../host/contract/outbox.js';
-import type { ServiceEngine, ServiceRing } from '../../../host/contract/service-engine.js';
+import type { ServiceEngine } from '../../../host/contract/service-engine.js';
+import type { ServiceRing } from '../../../host/contract/service-ring.js';
 import { bodyOf } from '../../../client/protocol/packet.js';
 import type { Maintenance } from '../../../services/maintenance/contract.js';
 import type { VotequorumEngine } from '../../../services/votequorum/index.js';

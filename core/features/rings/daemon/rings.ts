@@ -6,7 +6,7 @@ import { ringsViewOf } from '../backbone/view.js';
 import { CsError, messageOf } from '../../../base/errors.js';
 import type { ClusterConfig } from '../../../daemon/config/model.js';
 import { addressIn } from '../../../daemon/config/rings.js';
-import type { CapabilityUser } from '../../../host/contract/capabilities.js';
+import { provide, type CapabilityUser } from '../../../host/contract/capabilities.js';
 import type { ClientService } from '../../../host/clients/client-service.js';
 import { LocalService } from '../../../host/clients/local-service.js';
 import { interfaceEntries } from '../../../platform/interfaces.js';
@@ -85,7 +85,7 @@ export function serviceOf(
   });
   return {
     services: [widePlugin({ ring: daemon.config.rings!.name })],
-    capabilities: { [RING_LINKS]: linksOf, [WIDE_LIST]: listOf },
+    capabilities: { ...provide(RING_LINKS, linksOf), ...provide(WIDE_LIST, listOf) },
     configChanged: () => reloaded?.(),
   };
 }

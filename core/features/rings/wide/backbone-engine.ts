@@ -1,8 +1,10 @@
 import { Guarantee, type Configuration, type MessageReceiver } from '../../../base/ring.js';
 import { SERVICE_IDS } from '../../../base/service-table.js';
+import { engineModule } from '../../../host/contract/engine-module.js';
 import { Outbox } from '../../../host/contract/outbox.js';
 import { definePlugin, type Plugin } from '../../../host/contract/plugin.js';
-import type { ServiceEngine, ServiceRing } from '../../../host/contract/service-engine.js';
+import type { ServiceEngine } from '../../../host/contract/service-engine.js';
+import type { ServiceRing } from '../../../host/contract/service-ring.js';
 import { bodyOf } from '../../../client/protocol/packet.js';
 import type { BackboneEvent } from './links.js';
 
@@ -48,10 +50,12 @@ export function backbonePlugin(
     sdk: 1,
     service: { id: SERVICE_IDS.wideGroups, name: 'backbone' },
     ringExtensions: ['safeDelivery'],
-    create: ({ ring }) => {
-      const engine = new BackboneEngine(ring, listener);
-      created(engine);
-      return engine;
-    },
+    module: engineModule({
+      create: ({ ring }) => {
+        const engine = new BackboneEngine(ring, listener);
+        created(engine);
+        return engine;
+      },
+    }),
   });
 }

@@ -26,7 +26,7 @@ import { Replica } from './replica.js';
 import { Resend } from './resend.js';
 import { SendWindow } from './send-window.js';
 import { conditionsOf, reachedRings } from './status.js';
-import type { WideTopics } from './topics.js';
+import type { TopicService, WideTopics } from './topics.js';
 import { Uplink } from './uplink.js';
 import { RingVote } from './vote.js';
 import {
@@ -50,11 +50,6 @@ const SUCCESSOR_MS = 5000;
 export interface WideOptions {
   /** The name of this node's ring. */
   readonly ring: string;
-}
-
-/** An engine that carries topics. */
-interface TopicService {
-  serveWide?(topics: WideTopics | undefined): void;
 }
 
 /** Groups and topics that span rings (service 42): see core/features/rings/README.md. */
@@ -97,6 +92,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     cpg: CpgEngine,
     private readonly links: RingLinks,
     private readonly listHost: ListHost,
+    private readonly topicsOfNode: () => TopicService | undefined,
   ) {
     const { nodeId, ring, clock, entropy, log } = context;
     const { cohorts } = this;
@@ -226,7 +222,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
 
   stop(): void {
     this.isSynchronized = false;
-    this.context.service?.<TopicService>('coordination')?.serveWide?.(undefined);
+    this.topicsOfNode()?.serveWide(undefined);
     this.outbox.close();
     this.gateways.stop();
     this.programs.stop();
@@ -367,8 +363,8 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
 
   /** A restart of that service is followed by a synchronization. */
   private offerTopics(): void {
-    const service = this.context.service?.<TopicService>('coordination');
-    if (service !== this.topicService) service?.serveWide?.(this.programs);
+    const service = this.topicsOfNode();
+    if (service !== this.topicService) service?.serveWide(this.programs);
     this.topicService = service;
   }
 }

@@ -1,7 +1,8 @@
 import type { RingId } from '../../../base/ring.js';
+import { capability } from '../../../host/contract/tokens.js';
 
 /** The capability under which the node provides `RingLinks`. */
-export const RING_LINKS = 'ring links';
+export const RING_LINKS = capability<RingLinks>('ring links');
 
 /** The accepted nodes of other rings, as discovery hears them. */
 export interface Heard {

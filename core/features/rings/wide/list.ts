@@ -1,11 +1,12 @@
 import type { Clock } from '../../../base/clock.js';
 import type { Logger } from '../../../base/logger.js';
+import { capability } from '../../../host/contract/tokens.js';
 import type { Members } from './members.js';
 import type { Hello } from './messages.proto.js';
 import { WideNames } from './names.js';
 
 /** The capability under which the node provides `ListHost`. */
-export const WIDE_LIST = 'wide list';
+export const WIDE_LIST = capability<ListHost>('wide list');
 
 /** The node's side of `rings.wide`. */
 export interface ListHost {

@@ -4,7 +4,7 @@ import type { MessageView } from '../../../base/message-view.js';
 import { printableName } from '../../../base/printable.js';
 import { Guarantee } from '../../../base/ring.js';
 import { Slab } from '../../../base/slab.js';
-import { RequestPostponed } from '../../../host/contract/service-engine.js';
+import { RequestPostponed } from '../../../host/contract/client-handling.js';
 import { Reason, RingFn, nameAt } from '../../../services/cpg/protocol.js';
 import type { CpgEngine } from '../../../services/cpg/engine.js';
 import type { Hold } from '../../../services/cpg/hold-message.js';

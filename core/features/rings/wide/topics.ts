@@ -1,3 +1,5 @@
+import { role } from '../../../host/contract/tokens.js';
+
 /** Messages of wide topics. Every node of every ring gets them, in one order with the messages of wide groups. */
 export interface WideTopics {
   /** Whether `rings.wide` names it. */
@@ -16,3 +18,9 @@ export interface WideTopicListener {
   /** Nodes have left or joined. This node does not get what a node publishes while it is away. A node may be in both lists. */
   nodesChanged?(left: readonly number[], joined: readonly number[]): void;
 }
+
+/** An engine that carries topics. */
+export interface TopicService {
+  serveWide(topics: WideTopics | undefined): void;
+}
+export const TOPIC_SERVICE = role<TopicService>('TopicService');

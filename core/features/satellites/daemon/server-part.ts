@@ -1,4 +1,5 @@
 import type { ClusterConfig } from '../../../daemon/config/model.js';
+import { provide } from '../../../host/contract/capabilities.js';
 import { loadNative } from '../../../platform/native.js';
 import type { Plugin } from '../../../host/contract/plugin.js';
 import type { LinkTimes, SatelliteLinks, ServerRules } from '../server/messages.js';
@@ -20,9 +21,9 @@ export const satelliteServerPart = definePart(
     const server = requireKey(() => new ServerThread(localNode.nodeId, satellites, ports, loadNative(), daemon.log));
     return {
       services: servicesOf(daemon),
-      capabilities: {
-        [SATELLITE_LINKS]: (user): SatelliteLinks => ({ open: (listener) => server.open(user, listener) }),
-      },
+      capabilities: provide(SATELLITE_LINKS, (user): SatelliteLinks => ({
+        open: (listener) => server.open(user, listener),
+      })),
       extendOverview: (overview) => withSatellites(daemon.node, overview),
       conditions: () => {
         const engine = daemon.node.host.service('satellites')?.engine;
@@ -35,14 +36,12 @@ export const satelliteServerPart = definePart(
   },
   (daemon) => ({
     services: servicesOf(daemon),
-    capabilities: {
-      [SATELLITE_LINKS]: (user): SatelliteLinks => ({
-        open: (listener) => {
-          daemon.get(portsPart).ports.open(user, 'a report of satellites', listener);
-          return { order: () => undefined, close: () => undefined };
-        },
-      }),
-    },
+    capabilities: provide(SATELLITE_LINKS, (user): SatelliteLinks => ({
+      open: (listener) => {
+        daemon.get(portsPart).ports.open(user, 'a report of satellites', listener);
+        return { order: () => undefined, close: () => undefined };
+      },
+    })),
   }),
 );
 

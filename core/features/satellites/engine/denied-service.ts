@@ -1,7 +1,7 @@
 import { CsError } from '../../../base/errors.js';
 import { serviceDenial } from '../../../base/grant.js';
 import type { MessageView } from '../../../base/message-view.js';
-import type { Client } from '../../../host/contract/service-engine.js';
+import type { Client } from '../../../host/contract/client-handling.js';
 import { requestBody } from '../../../client/protocol/operations.js';
 import { Notices, Requests } from '../../../client/protocol/sessions.js';
 import { AttachRequest, CallBatch, ChangeBatch, Count } from '../../../client/protocol/sessions.proto.js';

@@ -1,4 +1,5 @@
 import { Nothing, ordered } from '../../../client/protocol/operations.js';
+import { capability } from '../../../host/contract/tokens.js';
 import { SATELLITES_SERVICE, SatelliteRequest } from '../protocol/satellites.js';
 import {
   AttachOrder,
@@ -14,7 +15,8 @@ import { MessageView } from '../../../base/message-view.js';
 import type { Timer } from '../../../base/clock.js';
 import type { ClientGate } from '../../../host/contract/client-transport.js';
 import type { PluginContext } from '../../../host/contract/plugin.js';
-import type { Client, ServiceEngine } from '../../../host/contract/service-engine.js';
+import type { Client } from '../../../host/contract/client-handling.js';
+import type { ServiceEngine } from '../../../host/contract/service-engine.js';
 import { sameRing, type Configuration, type RingId } from '../../../base/ring.js';
 import type { TurnTask } from '../../../base/turns.js';
 import { turnsOf } from '../../../host/turns/scheduler.js';
@@ -61,7 +63,7 @@ const NS_IN_MS = 1_000_000n;
 const PARENTS_MS = 1000;
 
 /** The capability under which the node provides the satellite server. */
-export const SATELLITE_LINKS = 'satellite links';
+export const SATELLITE_LINKS = capability<SatelliteLinks>('satellite links');
 
 export interface SatellitesOptions {
   /** Votequorum is the quorum provider. */
@@ -75,6 +77,16 @@ export interface SatellitesOptions {
   readonly clients: () => ClientGate;
   /** The address:port on which this node accepts satellites. */
   readonly address: string;
+}
+
+interface ParentDependencies {
+  readonly cmap: CmapEngine;
+  readonly quorum: QuorumEngine;
+  readonly cpg: CpgEngine;
+  readonly votequorum: VotequorumEngine | undefined;
+  readonly evs: EvsEngine | undefined;
+  readonly links: SatelliteLinks;
+  engines(): readonly ServiceEngine[];
 }
 
 type OwnLink = Extract<ServerReport, { kind: 'attach' }>;
@@ -116,17 +128,15 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   private unfollowQuorum: (() => void) | undefined;
 
   constructor(
-    private readonly context: PluginContext,
+    context: PluginContext,
     private readonly options: SatellitesOptions,
+    private readonly uses: ParentDependencies,
   ) {
     // No catch-up: satellites wait for the ring change, which must end with synchronization.
     super(context, { ...SATELLITES_SERVICE, catchUp: false, requireQuorum: false, safe: false }, new SatelliteTable());
     this.conflicts = new IdConflicts(this.clock, this.log);
-    this.map = context.capability<CmapEngine>('cmap').map;
-    this.cpg = context.capability<CpgEngine>('cpg');
-    this.evs = options.hasEvs ? context.capability<EvsEngine>('evs') : undefined;
-    this.quorum = context.capability<QuorumEngine>('quorum');
-    this.votequorum = options.counted ? context.capability<VotequorumEngine>('votequorum') : undefined;
+    ({ cpg: this.cpg, evs: this.evs, quorum: this.quorum, votequorum: this.votequorum } = uses);
+    this.map = uses.cmap.map;
     this.serve(Orders.attach, ({ name, address, resumes, ...link }, { node, time }) => {
       const { nodeId, run } = link;
       // The cluster has already seen this satellite's processes leave.
@@ -223,7 +233,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       if (!this.quorum.quorate) this.groups.tunnelOrder.release();
       this.news.quorumChanged();
     });
-    this.port = this.context.capability<SatelliteLinks>(SATELLITE_LINKS).open((report) => this.reported(report));
+    this.port = this.uses.links.open((report) => this.reported(report));
   }
 
   override stop(): void {
@@ -568,7 +578,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
 
   private enginesWithClients(): ServiceEngine[] {
     const { serviceNames = [] } = this.options.clients();
-    return serviceNames.flatMap((name) => this.context.service?.<ServiceEngine>(name) ?? []);
+    const engines = this.uses.engines();
+    return serviceNames.flatMap((name) => engines.find((engine) => engine.name === name) ?? []);
   }
 
   private quorumState(): QuorumState {

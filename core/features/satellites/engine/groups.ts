@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/clock.js';
 import type { Logger } from '../../../base/logger.js';
 import type { RingId } from '../../../base/ring.js';
 import { isPowerOfTwo } from '../../../base/log-limits.js';
-import { ringExtension } from '../../../host/contract/service-engine.js';
+import { ringExtension } from '../../../host/contract/service-ring.js';
 import { Reason, RingFn, processBody, type Address } from '../../../services/cpg/protocol.js';
 import { SATELLITES_SERVICE } from '../protocol/satellites.js';
 import { EntryType } from '../link/entries.js';

@@ -1,5 +1,5 @@
 import { setU32, u32At } from '../../../base/bytes.js';
-import type { Client } from '../../../host/contract/service-engine.js';
+import type { Client } from '../../../host/contract/client-handling.js';
 import { SaErrorCode } from '../../../client/protocol/ais/error.js';
 import { CAN_BATCH_AT } from '../../../client/protocol/batches.js';
 import { REQUEST_HEADER_BYTES } from '../../../client/protocol/client-message.js';

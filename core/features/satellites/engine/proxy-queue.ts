@@ -1,6 +1,6 @@
 import { MessageView } from '../../../base/message-view.js';
 import { Guarantee } from '../../../base/ring.js';
-import { ringExtension, type ServiceRing } from '../../../host/contract/service-engine.js';
+import { ringExtension, type ServiceRing } from '../../../host/contract/service-ring.js';
 import { FRAGMENT_LIMIT, NAME_LIMIT, RingFn, Size } from '../../../services/cpg/protocol.js';
 import { REQUEST_HEADER } from '../../../client/protocol/packet.js';
 

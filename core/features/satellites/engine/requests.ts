@@ -1,5 +1,5 @@
 import { CsErrorCode } from '../../../base/errors.js';
-import type { Client, RequestHandler } from '../../../host/contract/service-engine.js';
+import type { Client, RequestHandler } from '../../../host/contract/client-handling.js';
 import { responseMessage } from '../../../client/protocol/client-message.js';
 import { bodyOf } from '../../../client/protocol/packet.js';
 import { SatelliteEvent, SatelliteRequest } from '../protocol/satellites.js';

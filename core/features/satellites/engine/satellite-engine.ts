@@ -3,7 +3,8 @@ import { CsErrorCode } from '../../../base/errors.js';
 import { MessageView } from '../../../base/message-view.js';
 import { sameRing, type MessageReceiver, type RingId } from '../../../base/ring.js';
 import type { PluginContext } from '../../../host/contract/plugin.js';
-import type { Client, RequestHandler, ServiceEngine } from '../../../host/contract/service-engine.js';
+import type { Client, RequestHandler } from '../../../host/contract/client-handling.js';
+import type { ServiceEngine } from '../../../host/contract/service-engine.js';
 import { ValueType } from '../../../services/cmap/protocol.js';
 import type { CmapEngine } from '../../../services/cmap/engine.js';
 import { SATELLITES_SERVICE } from '../protocol/satellites.js';
@@ -67,11 +68,16 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     private readonly context: PluginContext,
     outside: SatelliteBindings,
     private readonly tunnel: Tunnel,
+    {
+      cpg,
+      cmap,
+      quorum,
+      votequorum,
+    }: { cpg: SatelliteCpgEngine; cmap: CmapEngine; quorum: QuorumEngine; votequorum: VotequorumObserver },
   ) {
-    const cpg = context.capability<SatelliteCpgEngine>('cpg');
-    this.map = context.capability<CmapEngine>('cmap').map;
-    this.quorum = context.capability('quorum');
-    this.votequorum = context.capability('votequorum');
+    this.map = cmap.map;
+    this.quorum = quorum;
+    this.votequorum = votequorum;
     const { clock, entropy, log, nodeId } = context;
     this.copy = new RingCopy(this.map);
     this.pollTimer = clock.timer(() => this.pollList());

@@ -5,7 +5,7 @@ import { grantFor } from '../../../base/grant.js';
 import { MessageView } from '../../../base/message-view.js';
 import type { ClientHub } from '../../../host/clients/client-hub.js';
 import { NODE_LEAVES, type ClientService } from '../../../host/clients/client-service.js';
-import { RequestPostponed, type Client } from '../../../host/contract/service-engine.js';
+import { RequestPostponed, type Client } from '../../../host/contract/client-handling.js';
 import { REQUEST_HEADER_BYTES } from '../../../client/protocol/client-message.js';
 import { SERVICE_BY_NAME } from '../../../client/protocol/sessions.js';
 import { Writer } from '../../../base/writer.js';

@@ -1,6 +1,6 @@
 import { u32At } from '../../../base/bytes.js';
 import { Fifo } from '../../../base/fifo.js';
-import type { ServiceRing } from '../../../host/contract/service-engine.js';
+import type { ServiceRing } from '../../../host/contract/service-ring.js';
 import { EPOCH_BYTES, EntryField, Fn, setDouble } from '../wire.js';
 import { NO_LEADER } from './leader-choice.js';
 import { encode } from './messages.js';

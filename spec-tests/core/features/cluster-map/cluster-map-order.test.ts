@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { ServiceRing } from '../../../../core/host/contract/service-engine.js';
+import type { ServiceRing } from '../../../../core/host/contract/service-ring.js';
 import { definePlugin } from '../../../../core/sdk/index.js';
 import type { CmapEngine } from '../../../../core/services/cmap/index.js';
 import type { SimulatedCluster } from '../../../../core/sdk/testing/cluster.js';

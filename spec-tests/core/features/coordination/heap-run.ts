@@ -5,6 +5,7 @@ import { invocationOf } from '../../../../core/features/coordination/protocol/de
 import { KeyedOperations } from '../../../../core/features/coordination/protocol/idempotency.js';
 import type { ClusterError } from '../../../../core/client/protocol/cluster-error.js';
 import type { SimulatedCluster } from '../../../../core/sdk/testing/cluster.js';
+import { wrapEngine } from '../../../support/wrap-engine.js';
 import { clientOf, idempotencyOf } from './daemon/http/keyed-calls.js';
 import { ClusterRun, type ServiceRunResult } from '../../../system/sim/cluster-run.js';
 import { UnleasedCluster } from '../../../support/sim/unleased-cluster.js';
@@ -32,13 +33,10 @@ const serviceOf = (name: string) =>
   });
 
 function withHeap(plugin: Plugin, bytes: number): Plugin {
-  return {
-    ...plugin,
-    create(context) {
-      context.machine.heapBytes = () => bytes;
-      return plugin.create!(context);
-    },
-  };
+  return wrapEngine(plugin, (context, create) => {
+    context.machine.heapBytes = () => bytes;
+    return create(context);
+  });
 }
 
 /** Fills several services with timers at the same time. */

@@ -1,5 +1,6 @@
 import type { Timer } from '../../../../core/base/clock.js';
-import type { Plugin, PluginContext } from '../../../../core/host/contract/plugin.js';
+import { provide } from '../../../../core/host/contract/capabilities.js';
+import type { Plugin } from '../../../../core/host/contract/plugin.js';
 import { Icmap, StatisticsMap, ValueType, cmapPlugin } from '../../../../core/services/cmap/index.js';
 import {
   MANAGED_CONFIG,
@@ -22,6 +23,7 @@ import { votequorumPlugin } from '../../../../core/services/votequorum/index.js'
 import type { SimulatedCluster } from '../../../../core/sdk/testing/cluster.js';
 import type { Conditions, NetworkFault } from '../../../../core/sdk/testing/conditions.js';
 import { Random } from '../../../../core/sdk/testing/random.js';
+import { wrapEngine } from '../../../support/wrap-engine.js';
 import { QUICK_RING } from '../../../system/sim/cluster-run.js';
 import { MinimalCluster } from '../../../support/sim/minimal-cluster.js';
 import { FakeClock } from '../../../support/fake-clock.js';
@@ -85,7 +87,7 @@ export class ManagedCluster {
       seed,
       parameters: QUICK_RING,
       plugins: (nodeId) => this.host(nodeId).daemon!.plugins(),
-      capabilities: (nodeId) => ({ [MANAGED_CONFIG]: () => this.host(nodeId).daemon }),
+      capabilities: (nodeId) => provide(MANAGED_CONFIG, () => this.host(nodeId).daemon!),
     });
   }
 
@@ -193,7 +195,7 @@ class Daemon implements ManagedConfig {
       isInUse: () => this.host.isInUse === true,
       services: () => host().services,
     });
-    const create = (context: PluginContext) => {
+    const management = wrapEngine(plugin, (context, create) => {
       this.timer = context.clock.timer(() => this.step());
       const quorum = context.capability<QuorumEngine>('quorum');
       let wasQuorate = false;
@@ -201,12 +203,12 @@ class Daemon implements ManagedConfig {
         if (wasQuorate && !quorate && map.u32(`nodelist.node.${nodeId}.quorum_votes`)) cluster.losses.push(nodeId);
         wasQuorate = quorate;
       });
-      return plugin.create!(context);
-    };
+      return create(context);
+    });
     const cmap = cmapPlugin({ map, statistics, entries: [], addressOf: String, shutdown: () => undefined });
     const common = [cmap, quorumPlugin(true), votequorumPlugin(), ...cluster.services(nodeId)];
     if (this.host.program) return common;
-    return [...common, maintenancePlugin(host), { ...plugin, create }];
+    return [...common, maintenancePlugin(host), management];
   }
 
   request(request: Request): Promise<Outcome | undefined> {

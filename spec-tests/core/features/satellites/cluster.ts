@@ -1,7 +1,7 @@
 import { silentLogger } from '../../../../core/base/logger.js';
 import { satelliteKey } from '../../../../core/base/satellite-keys.js';
 import { CpgClient } from '../../../../core/services/cpg/client/client.js';
-import type { Capabilities } from '../../../../core/host/contract/capabilities.js';
+import { provide, type Capabilities } from '../../../../core/host/contract/capabilities.js';
 import type { ClientGate } from '../../../../core/host/contract/client-transport.js';
 import type { Plugin } from '../../../../core/host/contract/plugin.js';
 import { sodiumCipher } from '../../../../core/platform/sodium-cipher.js';
@@ -81,7 +81,7 @@ export abstract class Satellites {
   protected capabilitiesOf(nodeId: number): Capabilities {
     const rules = { master: MASTER, nodeIds: [[1000, 9999]] as const, refused: [], limit: 1000, tail: this.tail };
     const options = { cipher: sodiumCipher, nodeId, host: hostOf(nodeId), port: PORT, rules };
-    return { [SATELLITE_LINKS]: (user) => new SimulatedLinks(user, { streams: this.streams, ...options }) };
+    return provide(SATELLITE_LINKS, (user) => new SimulatedLinks(user, { streams: this.streams, ...options }));
   }
 
   /** Starts a satellite; one that runs with this id dies without a word. `clockRate`: its milliseconds in one of virtual time. */

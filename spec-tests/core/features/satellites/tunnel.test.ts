@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { CsError } from '../../../../core/base/errors.js';
 import type { ClientChannel, ClientGate } from '../../../../core/host/contract/client-transport.js';
-import type { Client } from '../../../../core/host/contract/service-engine.js';
+import type { Client } from '../../../../core/host/contract/client-handling.js';
 import { TunnelEnds } from '../../../../core/features/satellites/engine/tunnel-ends.js';
 import { Tunnel } from '../../../../core/features/satellites/engine/tunnel.js';
 import { runFullLink } from './full-link-run.js';

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { CsError, CsErrorCode } from '../../../../core/base/errors.js';
 import { silentLogger } from '../../../../core/base/logger.js';
 import { MessageView } from '../../../../core/base/message-view.js';
-import type { ServiceRing } from '../../../../core/host/contract/service-engine.js';
+import type { ServiceRing } from '../../../../core/host/contract/service-ring.js';
 import { RingFn } from '../../../../core/services/cpg/protocol.js';
 import { CpgEngine } from '../../../../core/services/cpg/engine.js';
 import {

@@ -1,6 +1,7 @@
 import { Guarantee, type MessageReceiver } from '../../../../core/base/ring.js';
 import { definePlugin, type PluginContext } from '../../../../core/host/contract/plugin.js';
-import type { ServiceEngine, ServiceRing } from '../../../../core/host/contract/service-engine.js';
+import type { ServiceEngine } from '../../../../core/host/contract/service-engine.js';
+import type { ServiceRing } from '../../../../core/host/contract/service-ring.js';
 import { bodyOf } from '../../../../core/client/protocol/packet.js';
 import { CpgClient } from '../../../../core/services/cpg/client/client.js';
 import { connect } from '../../../../core/features/coordination/client/index.js';

@@ -1,5 +1,6 @@
 import type { FenceState, Fencing } from 'chorale/sdk/engine';
 import type { ChoraleNode } from '../../../../core/daemon/node/node.js';
+import { MISSED_CHANGES } from '../../../../core/host/contract/roles.js';
 import type { QuorumEngine } from '../../../../core/services/quorum/engine.js';
 
 /** One run of a node's daemon. It shows only what an operator can read in the status. */
@@ -27,7 +28,7 @@ export class Daemon {
 
   /** `chorale accept-loss rgmanager`, which is refused unless the status asks for it. */
   acceptLoss(): void {
-    this.node.host.service('rgmanager')?.engine.acceptMissedChanges?.();
+    this.node.host.engine(MISSED_CHANGES)?.acceptMissedChanges();
   }
 
   /** `chorale accept-loss amf_store`, under the same condition. Only whole daemons have that store. */

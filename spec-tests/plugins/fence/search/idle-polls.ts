@@ -1,4 +1,5 @@
 import type { Clock, Plugin, Timer } from 'chorale/sdk';
+import { wrapEngine } from '../../../support/wrap-engine.js';
 
 const MAX_POLL_MS = 100;
 const QUIET_MS = 300;
@@ -23,13 +24,10 @@ export class IdlePolls {
   }
 
   applyTo(plugin: Plugin): Plugin {
-    return {
-      ...plugin,
-      create: (context) => {
-        const clock: Clock = { now: () => context.clock.now(), timer: (expire) => this.timerOf(context.clock, expire) };
-        return plugin.create!({ ...context, clock });
-      },
-    };
+    return wrapEngine(plugin, (context, create) => {
+      const clock: Clock = { now: () => context.clock.now(), timer: (expire) => this.timerOf(context.clock, expire) };
+      return create({ ...context, clock });
+    });
   }
 
   private timerOf(clock: Clock, expire: () => void): Timer {

@@ -1,10 +1,14 @@
 import { pathToFileURL } from 'node:url';
 import type { Clock, Plugin } from 'chorale/sdk';
+import { engineModule } from '../../../../core/host/contract/engine-module.js';
+import { tokens } from '../../../../core/host/contract/tokens.js';
+import type { FenceEngine } from '../../../../plugins/fence/engine.js';
 import type * as Read from '../../../../plugins/rgmanager/configuration/read.js';
 import type * as Source from '../../../../plugins/rgmanager/configuration/source.js';
 import type * as Engine from '../../../../plugins/rgmanager/engine.js';
 import type * as Runner from '../../../../plugins/rgmanager/node/runner.js';
 import type { ResourceAgents } from '../../../../plugins/rgmanager/node/types.js';
+import { wrapEngine } from '../../../support/wrap-engine.js';
 import { releasedDaemon } from '../../../system/released/builds.js';
 
 /** The plugins of this checkout or of a release. Both run on this checkout's core. */
@@ -36,17 +40,22 @@ async function load(commit: string | undefined): Promise<Software> {
   const { documentOf } = await moduleOf<typeof Source>('rgmanager/configuration/source');
   return {
     isReleased: commit !== undefined,
-    fence: await pluginOf('fence'),
+    fence: withRole(await pluginOf('fence')),
     amf: await pluginOf('amf'),
-    rgmanager: (agentsOf) => ({
-      ...rgmanager,
-      create: (context) => {
+    rgmanager: (agentsOf) =>
+      wrapEngine(rgmanager, (context) => {
         const { clock, log, turns } = context;
         return new ManagerEngine(context, {
           load: (keys, done) => done(documentOf(keys).root, readConfiguration(documentOf(keys))),
           createRunner: (events) => new LocalRunner(agentsOf(clock), clock, log, events, turns),
         });
-      },
-    }),
+      }),
   };
+}
+
+/** Today's host finds the fence service by its role, which the manifest of 0.7.0 does not declare. */
+function withRole({ create, ...plugin }: Plugin): Plugin {
+  if (create === undefined) return plugin;
+  const module = engineModule({ provides: [tokens.Fencing], create: (context) => create(context) as FenceEngine });
+  return { ...plugin, module };
 }

@@ -4,7 +4,7 @@ import { VotequorumClient } from '../../../../core/services/votequorum/client/cl
 import type { ClusterConfig } from '../../../../core/daemon/config/model.js';
 import { internalCapabilities } from '../../../../core/daemon/capabilities/index.js';
 import { peersOf, ringParametersOf } from '../../../../core/daemon/node-options.js';
-import type { Capabilities, CapabilityUser } from '../../../../core/host/contract/capabilities.js';
+import { provide, type Capabilities, type CapabilityUser } from '../../../../core/host/contract/capabilities.js';
 import type { Durability } from '../../../../core/host/contract/durability.js';
 import type { Plugin } from '../../../../core/host/contract/plugin.js';
 import type { ServiceEngine } from '../../../../core/host/contract/service-engine.js';
@@ -149,7 +149,7 @@ export class Daemon {
     return {
       configuration: internalCapabilities(this.map)['configuration']!,
       peerStates: (user) => this.peerStates(user),
-      [MANAGED_CONFIG]: (user) => (this.file = new ManagedFile(this, user)),
+      ...provide(MANAGED_CONFIG, (user) => (this.file = new ManagedFile(this, user))),
     };
   }
 

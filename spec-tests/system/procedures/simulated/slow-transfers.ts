@@ -1,11 +1,13 @@
 import { concat } from '../../../../core/base/bytes.js';
 import type { Clock, Timer } from '../../../../core/base/clock.js';
 import type { Plugin, PluginContext } from '../../../../core/host/contract/plugin.js';
-import type { ServiceEngine, ServiceRing } from '../../../../core/host/contract/service-engine.js';
+import type { ServiceEngine } from '../../../../core/host/contract/service-engine.js';
+import type { ServiceRing } from '../../../../core/host/contract/service-ring.js';
 import type { ChoraleNode } from '../../../../core/daemon/node/node.js';
 import { EPOCH_BYTES, Fn as DurableFn, doubleAt } from '../../../../core/replication/durable/wire.js';
 import { Fn } from '../../../../core/replication/engine-wire.js';
 import { Chunk } from '../../../../core/replication/messages.proto.js';
+import { wrapEngine } from '../../../support/wrap-engine.js';
 
 export const CATCH_UP_MS = 30_000;
 /** The amount that a catch-up transfers in that time. */
@@ -50,7 +52,7 @@ class Stream {
 
 /** Makes a small state as slow to transfer as a large one, which would cost too much CPU time. No other message is delayed. */
 export function withSlowTransfers(plugin: Plugin): Plugin {
-  const create = (context: PluginContext) => {
+  return wrapEngine(plugin, (context, create) => {
     const { ring } = context;
     const streams = new Map<number, Stream>();
     const multicast: ServiceRing['multicast'] = (fn, parts, guarantee) => {
@@ -77,10 +79,9 @@ export function withSlowTransfers(plugin: Plugin): Plugin {
       },
       whenRoom: { value: whenRoom },
     }) as ServiceRing;
-    const engine: ServiceEngine = plugin.create!({ ...context, ring: slowRing });
+    const engine: ServiceEngine = create({ ...context, ring: slowRing });
     return engine;
-  };
-  return { ...plugin, create };
+  });
 }
 
 /** Requests that wait for a transfer are retried at each token. A real transfer slows the token down; here it would spin. */

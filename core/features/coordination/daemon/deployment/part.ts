@@ -4,7 +4,7 @@ import { messageOf } from '../../../../base/errors.js';
 import { rethrowViolation } from '../../../../base/invariant.js';
 import { diskDirectoryOf } from '../../../../base/service-disk.js';
 import { definePart, type Composition, type Part, type PartDefinition } from '../../../../daemon/parts/part.js';
-import type { CapabilityUser } from '../../../../host/contract/capabilities.js';
+import { provide, type CapabilityUser } from '../../../../host/contract/capabilities.js';
 import { DEPLOYMENTS } from '../../../../client/protocol/deployment.js';
 import { DEPLOYMENT_ACTIONS } from '../../deployment/contract.js';
 import type { Deployments } from './deployments.js';
@@ -46,7 +46,7 @@ function partOf(daemon: Composition, mode: Deployments['mode']): DeploymentPart 
       });
   return {
     deployments,
-    capabilities: { [DEPLOYMENT_ACTIONS]: (user: CapabilityUser) => loaded!.effectsFor(user) },
+    capabilities: provide(DEPLOYMENT_ACTIONS, (user: CapabilityUser) => loaded!.effectsFor(user)),
     control: { deploy: async (request, caller) => (await deployments()).requests.answer(request, caller) },
     start: async () => {
       const { node, config } = daemon;

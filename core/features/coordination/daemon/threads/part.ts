@@ -1,6 +1,6 @@
 import { portsPart } from '../../../../daemon/parts/machine.js';
 import { definePart, type Composition, type Part } from '../../../../daemon/parts/part.js';
-import type { CapabilityUser } from '../../../../host/contract/capabilities.js';
+import { provide, type CapabilityUser } from '../../../../host/contract/capabilities.js';
 import { HeapPool } from '../../budget/heap-pool.js';
 import { SERVICE_ENVIRONMENT, type ServiceEnvironment } from '../../defined/environment.js';
 import { SERVICE_THREADS, type OpenThread } from '../../defined/thread.js';
@@ -36,5 +36,5 @@ function partOf(daemon: Composition, open: OpenThread): Part {
     shareHeap: (engine) => heap.join(engine, user),
     record: (open, listener) => capability(user)({ open }, listener),
   });
-  return { capabilities: { [SERVICE_THREADS]: capability, [SERVICE_ENVIRONMENT]: environment } };
+  return { capabilities: { ...provide(SERVICE_THREADS, capability), [SERVICE_ENVIRONMENT]: environment } };
 }

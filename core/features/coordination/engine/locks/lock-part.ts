@@ -2,7 +2,7 @@ import { first } from '../../../../base/first.js';
 import { invariant } from '../../../../base/invariant.js';
 import type { RingContact } from '../../../../base/ring.js';
 import type { Steps } from '../../../../base/turns.js';
-import { ringExtension } from '../../../../host/contract/service-engine.js';
+import { ringExtension } from '../../../../host/contract/service-ring.js';
 import { LockNotices, LockOperations, MAX_CLAIMS, MAX_LEADER_VALUE_BYTES } from '../../protocol/locks.js';
 import {
   ClaimRecord,

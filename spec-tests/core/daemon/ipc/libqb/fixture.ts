@@ -3,7 +3,7 @@ import { responseMessage } from '../../../../../core/client/protocol/client-mess
 import type { MessageView } from '../../../../../core/base/message-view.js';
 import { ClientHub } from '../../../../../core/host/clients/client-hub.js';
 import type { ClientService } from '../../../../../core/host/clients/client-service.js';
-import type { RequestRoom, Client } from '../../../../../core/host/contract/service-engine.js';
+import type { RequestRoom, Client } from '../../../../../core/host/contract/client-handling.js';
 import { LibqbServer, type LibqbServerOptions } from '../../../../../core/daemon/ipc/server.js';
 
 export const Request = { ECHO: 0, EVENTS: 1, MULTICAST: 2, READ_ONCE: 3 } as const;

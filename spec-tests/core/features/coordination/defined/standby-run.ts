@@ -14,6 +14,7 @@ import {
   type DeploymentActions,
 } from '../../../../../core/features/coordination/deployment/contract.js';
 import { DEFINITION } from '../../../../../core/client/protocol/sessions.js';
+import { createCapability, provide } from '../../../../../core/host/contract/capabilities.js';
 import { SimulatedCluster } from '../../../../../core/sdk/testing/cluster.js';
 import { largeFrom } from './large-state.js';
 import { Deployer } from '../deployment/simulated.js';
@@ -159,15 +160,15 @@ class StandbyRun extends ClusterRun {
   private capabilitiesOf(node: number): Capabilities {
     return {
       ...largeFrom(VALUE_BYTES),
-      [SERVICE_THREADS]: (): OpenThread => (code, listener) => code.open(listener),
-      [DEPLOYMENT_ACTIONS]: (user): DeploymentActions => ({
-        ...(this.deployer.capabilitiesOf(node)[DEPLOYMENT_ACTIONS]!(user) as DeploymentActions),
+      ...provide(SERVICE_THREADS, (): OpenThread => (code, listener) => code.open(listener)),
+      ...provide(DEPLOYMENT_ACTIONS, (user): DeploymentActions => ({
+        ...createCapability(this.deployer.capabilitiesOf(node), DEPLOYMENT_ACTIONS, user)!,
         codeOf: ({ hash }) => ({
           ...STORE[DEFINITION],
           fingerprint: hash,
           open: (listener) => this.open(node, listener),
         }),
-      }),
+      })),
     };
   }
 

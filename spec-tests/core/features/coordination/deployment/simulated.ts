@@ -8,7 +8,9 @@ import {
 } from '../../../../../core/features/coordination/deployment/contract.js';
 import { DeploymentEngine } from '../../../../../core/features/coordination/deployment/engine.js';
 import { deploymentPlugin } from '../../../../../core/features/coordination/deployment/plugin.js';
-import type { Capabilities, CapabilityUser } from '../../../../../core/host/contract/capabilities.js';
+import { DEPLOYMENT_ENGINE } from '../../../../../core/features/coordination/deployment/token.js';
+import { provide, type Capabilities, type CapabilityUser } from '../../../../../core/host/contract/capabilities.js';
+import { engineModule } from '../../../../../core/host/contract/engine-module.js';
 import type { Plugin } from '../../../../../core/host/contract/plugin.js';
 import { DEPLOYMENTS, type Change, type ChangeResult } from '../../../../../core/client/protocol/deployment.js';
 import { DEFINITION } from '../../../../../core/client/protocol/sessions.js';
@@ -69,11 +71,16 @@ export class Deployer {
   pluginOf(nodeId: number): Plugin {
     const limits = this.seed % 2 === 0 ? { snapshotAfterBytes: 1000, retainedBytes: 0 } : {};
     const node: DeploymentNode = { host: () => this.sim.node(nodeId).host, refusalOf: () => undefined };
-    return { ...deploymentPlugin(node), create: (context) => new DeploymentEngine(context, node, limits) };
+    const module = engineModule({
+      uses: { actions: DEPLOYMENT_ACTIONS },
+      provides: [DEPLOYMENT_ENGINE],
+      create: (context, { actions }) => new DeploymentEngine(context, node, actions, limits),
+    });
+    return { ...deploymentPlugin(node), module };
   }
 
   capabilitiesOf(nodeId: number): Capabilities {
-    return { [DEPLOYMENT_ACTIONS]: (user) => this.actionsOf(nodeId, user) };
+    return provide(DEPLOYMENT_ACTIONS, (user) => this.actionsOf(nodeId, user));
   }
 
   engine(nodeId: number): DeploymentEngine {

@@ -1,6 +1,7 @@
 import { Connector } from '../../../../../core/features/rings/backbone/connector.js';
 import { ringsViewOf } from '../../../../../core/features/rings/backbone/view.js';
 import { silentLogger, type Logger } from '../../../../../core/base/logger.js';
+import { provide } from '../../../../../core/host/contract/capabilities.js';
 import { definePlugin, type Plugin } from '../../../../../core/host/contract/plugin.js';
 import { DEFAULT_SLOTS } from '../../../../../core/totem/net/frame-pool.js';
 import { ChoraleNode } from '../../../../../core/daemon/node/node.js';
@@ -22,7 +23,12 @@ import { FaultyTransport } from '../../../../support/sim/faulty-transport.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../../../core/totem/srp/parameters.js';
 import { AnnouncementNetwork, settingsOf } from './announcement-network.js';
 
-const LIST = { configured: () => ['wide*'], follow: () => undefined, announce: () => undefined };
+const LIST = {
+  configured: () => ['wide*'],
+  follow: () => undefined,
+  announce: () => undefined,
+  reform: () => undefined,
+};
 const SLOT_BYTES = 1536;
 /** A slow LAN, because the simulation's cost grows with the rotations of the local tokens. */
 const LOCAL_MS = 0.5;
@@ -264,7 +270,7 @@ export class Wan {
           parameters: DEFAULT_RING_PARAMETERS,
         },
         plugins: plugins.map((plugin) => ({ plugin })),
-        capabilities: { [RING_LINKS]: () => connector, [WIDE_LIST]: () => LIST },
+        capabilities: { ...provide(RING_LINKS, () => connector), ...provide(WIDE_LIST, () => LIST) },
       });
       node.onConfiguration(({ members }) => this.events.push(`node ${nodeId} is on a ring of ${members}`));
       node.start();

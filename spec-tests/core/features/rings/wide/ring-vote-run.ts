@@ -1,3 +1,4 @@
+import { provide } from '../../../../../core/host/contract/capabilities.js';
 import { cpgPlugin } from '../../../../../core/services/cpg/index.js';
 import { widePlugin, type WideEngine } from '../../../../../core/features/rings/wide/index.js';
 import { RING_LINKS } from '../../../../../core/features/rings/wide/links.js';
@@ -21,8 +22,8 @@ export class VotingRing extends RuleCluster {
       ...options,
       plugins: () => [cpgPlugin(), widePlugin({ ring: 'a' })],
       capabilities: {
-        [RING_LINKS]: () => ({ listen: ignore }),
-        [WIDE_LIST]: () => ({ configured: () => ['news'], follow: ignore, announce: ignore }),
+        ...provide(RING_LINKS, () => ({ listen: ignore, startBackbone: ignore, stopBackbone: ignore, send: ignore })),
+        ...provide(WIDE_LIST, () => ({ configured: () => ['news'], follow: ignore, announce: ignore, reform: ignore })),
       },
     });
   }

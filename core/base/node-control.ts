@@ -1,4 +1,4 @@
-import type { ConfigurationView } from '../../base/configuration.js';
+import type { ConfigurationView } from './configuration.js';
 
 /** A configuration that has been read but not yet applied. */
 export interface NextConfiguration extends Pick<ConfigurationView, 'get' | 'keys'> {
