@@ -18,6 +18,7 @@ const COMPILED =
 
 /** Types that were replaced by a compatible one: a property's promises more, and that of options accepts more. */
 const COMPATIBLE: Readonly<Record<string, string>> = {
+  "ServiceEngine['merging']": 'RequestMerging | undefined',
   'Operation<Q, R>': 'Operation<Q, R> & { readonly isLocal?: true; }',
   "Omit<StartNodeOptions, 'services'> & { readonly services?: readonly (string | URL)[]; }":
     "Omit<StartNodeOptions, 'services' | 'stateDir'> & { readonly services?: readonly (string | URL)[]; readonly stateDir?: string | false; }",
