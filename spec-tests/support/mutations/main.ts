@@ -1,76 +1,57 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { recordSeed } from './known-seeds.js';
-import type { Mutation } from './mutation.js';
+import { listsAffectedBy, mutationLists } from './lists.js';
+import { mutationsIn, nameOf, type ListedMutation } from './mutation.js';
 import { searchAll, type Verdict } from './search.js';
-import { catalogs, mutations } from './table.js';
 
-/** The bound within which each mutation has to be found. */
 const MAX_SEEDS = 200;
 
-interface Options {
-  readonly from: number;
-  readonly most: number;
-  readonly lanes: number;
-  readonly known?: boolean;
-  readonly record?: boolean;
-  readonly verbose?: boolean;
+const command = new Command('npm run mutations --')
+  .description('Puts one deliberate bug at a time into the product, and searches for a seed that shows it.')
+  .argument(
+    '[name...]',
+    'only the mutations of these sources, or of the *.mutations.ts that have one of these in their path',
+  )
+  .option('--grep <text>', 'only those whose `breaks` contains this')
+  .option('--seed <number>', "try the seeds from this one on, and not the mutation's own first", wholeNumber)
+  .option('--count <N>', 'try at most so many seeds for each', wholeNumber, MAX_SEEDS)
+  .option('--lanes <N>', 'processes at a time', wholeNumber, 2)
+  .option('--verbose', 'print the first violation of each')
+  .parse();
+const {
+  grep = '',
+  seed,
+  count,
+  lanes,
+  verbose,
+} = command.opts<{
+  grep?: string;
+  seed?: number;
+  count: number;
+  lanes: number;
+  verbose?: true;
+}>();
+
+const named = await Promise.all((command.args.length > 0 ? command.args : ['']).map(mutationsNamed));
+const unique = new Map(named.flat().map((mutation) => [`${mutation.list} ${mutation.index}`, mutation]));
+const wanted = [...unique.values()].filter(({ breaks }) => breaks.includes(grep));
+if (wanted.length === 0) command.error(`No mutation breaks "${grep}".`);
+const verdicts = await searchAll(wanted, { from: seed, most: count, lanes, onVerdict: print });
+const caught = verdicts.filter((verdict) => verdict.caught !== undefined).length;
+console.log(`${caught} of ${verdicts.length} mutations were caught, in ${process.uptime().toFixed(0)} s.`);
+if (caught < verdicts.length) process.exitCode = 1;
+
+async function mutationsNamed(name: string): Promise<ListedMutation[]> {
+  const all = mutationLists();
+  const lists = new Set([...all.filter((list) => list.includes(name)), ...listsAffectedBy(name, all)]);
+  const mutations = (await Promise.all([...lists].map(mutationsIn))).flat();
+  const named = mutations.filter(({ list, file }) => file === name || list.includes(name));
+  return named.length > 0 ? named : command.error(`"${name}" is no mutated source, and no part of a list's path.`);
 }
 
-await new Command('mutations')
-  .description('Proves the checker: runs the protocol with deliberate mistakes in it until the checker finds each.')
-  .argument('[id...]', 'only these mutations, or those of these catalogs')
-  .option('--from <seed>', 'search from this seed on', wholeNumber, 1)
-  .option('--most <seeds>', 'try at most so many seeds for each', wholeNumber, MAX_SEEDS)
-  .option('--known', 'try the seed first that found it the last time')
-  .option('--record', 'record the seeds that find them, for --known and for the tests')
-  .option('--lanes <n>', 'processes at a time', wholeNumber, 2)
-  .option('--verbose', 'tell the first violation of each')
-  .action(run)
-  .parseAsync();
-
-async function run(ids: readonly string[], options: Options): Promise<void> {
-  const unknown = ids.find((id) => mutationsNamed(id).length === 0);
-  if (unknown !== undefined) {
-    process.stderr.write(
-      `There is no mutation ${unknown}; the table names ${mutations.map(({ id }) => id).join(', ')}.\n`,
-    );
-    process.exitCode = 2;
-    return;
-  }
-  const named = ids.flatMap(mutationsNamed);
-  const wanted = ids.length === 0 ? mutations : [...new Set(named)];
-  const began = performance.now();
-  const width = Math.max(...wanted.map(({ id }) => id.length));
-  const print = (cells: readonly [string, string, string, string]): void => {
-    const [id, property, runs, seed] = cells;
-    process.stdout.write(`${id.padEnd(width)}  ${property.padEnd(44)} ${runs.padStart(5)} ${seed.padStart(6)}\n`);
-  };
-  print(['mutation', 'property that caught it', 'seeds', 'seed']);
-  const { from, most, lanes } = options;
-  const verdicts = await searchAll(wanted, {
-    from,
-    most,
-    lanes,
-    known: options.known ?? false,
-    onVerdict: ({ mutation, caught, runs }: Verdict) => {
-      print([mutation.id, caught?.properties[0] ?? 'SURVIVED', `${runs}`, `${caught?.seed ?? '-'}`]);
-      if (options.record && caught !== undefined) recordSeed(mutation.id, caught.seed);
-      if (options.verbose && caught !== undefined) process.stdout.write(`    ${caught.text}\n`);
-    },
-  });
-  const survivors = verdicts.filter(({ caught }) => caught === undefined);
-  const seconds = ((performance.now() - began) / 1000).toFixed(0);
-  process.stdout.write(
-    `${verdicts.length - survivors.length} of ${verdicts.length} mutations caught within ${most} seeds each, in ${seconds} s\n`,
-  );
-  for (const { mutation } of survivors) {
-    process.stdout.write(`${mutation.id} survived: nothing noticed that this is broken: ${mutation.breaks}\n`);
-  }
-  if (survivors.length > 0) process.exitCode = 1;
-}
-
-function mutationsNamed(name: string): readonly Mutation[] {
-  return catalogs.get(name) ?? mutations.filter(({ id }) => id === name);
+function print({ mutation, caught, runs }: Verdict): void {
+  const result = caught ? `seed ${caught.seed} violates "${caught.properties[0]}"` : `SURVIVED ${runs} seeds`;
+  console.log(`${nameOf(mutation)}\n  ${result}`);
+  if (verbose && caught) console.log(`  ${caught.text}`);
 }
 
 function wholeNumber(text: string): number {

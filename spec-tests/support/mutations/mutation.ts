@@ -1,170 +1,38 @@
-import type { PlanOptions } from '../sim/generate.js';
-import type { Plan } from '../sim/plan.js';
+import type { ServiceRunResult } from '../../system/sim/cluster-run.js';
 
 /** Reported for a run in which an assertion stopped a node. That catches any mutation, whatever property it would have broken later. */
 export const ASSERTION = 'an assertion';
 
-/** A deliberate bug in the protocol, which the checker must find. */
+/** A deliberate bug, which shows that a scenario notices when one of its properties is violated. */
 export interface Mutation {
-  /** Unique; short words with dashes. */
-  readonly id: string;
-  /** The rule of the protocol that it breaks. */
+  /** The rule of the product that it breaks. */
   readonly breaks: string;
+  readonly scenario: (seed: number) => ServiceRunResult | Promise<ServiceRunResult>;
+  /** The beginning of the property's name, or several if the seed decides which one fails. A run that violates only other properties does not count. */
+  readonly property: string | readonly string[];
+  /** A seed that has caught it, which is tried first. */
+  readonly seed: number;
   /** The file that it changes, from the root of the checkout. */
   readonly file: string;
   /** Text that occurs exactly once in the file, and its replacement. */
   readonly find: string;
   readonly replace: string;
-  /** Prefixes (numbers or names) of the properties that may catch it. A run that breaks only others does not count. */
-  readonly properties: readonly string[];
-  /** The conditions that the bug needs to take effect; by default those of any simulator run. */
-  readonly options?: PlanOptions;
-  /** Selects a scenario of worker.ts instead of the simulator's own runs. */
-  readonly runs?:
-    | 'services'
-    | 'restarts'
-    | 'applications'
-    | 'agents'
-    | 'stacks'
-    | 'policy'
-    | 'service-recovery'
-    | 'handover'
-    | 'cman'
-    | 'votes'
-    | 'fence'
-    | 'fence-history'
-    | 'fence-search'
-    | 'rgmanager'
-    | 'race'
-    | 'evidence'
-    | 'lone-start'
-    | 'watchdog'
-    | 'watchdog-quorum'
-    | 'trees'
-    | 'fulldisk'
-    | 'resize'
-    | 'unlisted-holders'
-    | 'confdb'
-    | 'clustermap'
-    | 'clustermap-files'
-    | 'map'
-    | 'token'
-    | 'sequencer'
-    | 'turns'
-    | 'msg-readers'
-    | 'msg-stops'
-    | 'wraps'
-    | 'fills'
-    | 'checkpoints'
-    | 'busy-follower'
-    | 'lck-leases'
-    | 'full-link'
-    | 'forwarding'
-    | 'exceptions'
-    | 'amf-store'
-    | 'amf-absence'
-    | 'slow-quorum-disk'
-    | 'amf-trial'
-    | 'durable'
-    | 'direct'
-    | 'durable-hops'
-    | 'causal'
-    | 'causal-episodes'
-    | 'lossy-node'
-    | 'full-line'
-    | 'sole-writer'
-    | 'executor'
-    | 'mistakes'
-    | 'memory-copies'
-    | 'joins'
-    | 'ais-quorum'
-    | 'planned-stops'
-    | 'stale-writer'
-    | 'names'
-    | 'pin'
-    | 'authority'
-    | 'liveness'
-    | 'flapping'
-    | 'diagnosis'
-    | 'sessions'
-    | 'access'
-    | 'budget'
-    | 'heap'
-    | 'standby'
-    | 'idempotency'
-    | 'defined'
-    | 'deployment'
-    | 'replica'
-    | 'handlers'
-    | 'effects'
-    | 'effect-promises'
-    | 'bundle'
-    | 'containment'
-    | 'locks'
-    | 'stream locks'
-    | 'programs'
-    | 'procedures'
-    | 'deadlines'
-    | 'management'
-    | 'move'
-    | 'satellites'
-    | 'groups'
-    | 'slow'
-    | 'lines'
-    | 'readers'
-    | 'rings'
-    | 'busy-rings'
-    | 'gateway-pairs'
-    | 'brief-split'
-    | 'late-gateway'
-    | 'idle-rings'
-    | 'ring-vote'
-    | 'wide-list'
-    | 'whole'
-    | 'events';
   /** It makes the copies of a state differ, which the simulator's own checks have to report. */
   readonly differs?: boolean;
-  /** With `procedures`: the key of its cell in spec-tests/system/procedures/simulated/known-faults.ts. */
-  readonly fault?: string;
-  /** With `fence-history`: a history of spec-tests/plugins/fence/search. */
-  readonly history?: string;
-  /** With `fence-search`: a regular expression for the settings in which the bug can have an effect. */
-  readonly settings?: string;
-  readonly change?: (plan: Plan) => Plan;
 }
 
-/** The constructor of a catalog whose ids and files have a common prefix. `defaults`: the properties of a mutation that names none. */
-export function mutationsOf(
-  idPrefix: string,
-  folder: string,
-  runs: NonNullable<Mutation['runs']>,
-  defaults: readonly string[] = [],
-) {
-  return (
-    id: string,
-    breaks: string,
-    file: string,
-    find: string,
-    replace: string,
-    properties = defaults,
-  ): Mutation => ({
-    id: `${idPrefix}-${id}`,
-    breaks,
-    file: `${folder}/${file}`,
-    find,
-    replace,
-    properties,
-    runs,
-  });
+/** A mutation with the place of its declaration, by which another process loads it. */
+export interface ListedMutation extends Mutation {
+  /** A `*.mutations.ts`, from the root of the checkout. */
+  readonly list: string;
+  readonly index: number;
 }
 
-/** The mutations of a catalog that a change of this file concerns: those of a source, or all if it is the catalog itself. */
-export function affectedBy<One extends Pick<Mutation, 'file'>>(
-  changed: string,
-  name: string,
-  catalog: readonly One[],
-): One[] {
-  return catalog.filter(
-    ({ file }) => changed === file || changed === `spec-tests/support/mutations/catalog/${name}.ts`,
-  );
+export async function mutationsIn(list: string): Promise<ListedMutation[]> {
+  // Relative to this module, so that a build or an overlay loads its own copy.
+  const { href } = new URL(`../../../${list.replace(/\.ts$/, '.js')}`, import.meta.url);
+  const { mutations } = (await import(href)) as { mutations: readonly Mutation[] };
+  return mutations.map((mutation, index) => ({ ...mutation, list, index }));
 }
+
+export const nameOf = ({ list, breaks }: ListedMutation): string => `${list}: ${breaks}`;

@@ -1,31 +1,28 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { getPriority, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { range } from '../effort.js';
 import { limitCpu } from '../sim/command/cpu-limit.js';
 import { COMPILER_OPTIONS, HEAP_OPTIONS, programFile } from '../../support/program-file.js';
-import { knownSeeds } from './known-seeds.js';
-import { ASSERTION, type Mutation } from './mutation.js';
+import { ASSERTION, nameOf, type ListedMutation } from './mutation.js';
 import { Overlay } from './overlay.js';
 import { patchModule } from './patch.js';
 import type { WorkerResult, WorkerTask } from './worker.js';
 
 /** The result of the search for one mutation. */
 export interface Verdict {
-  readonly mutation: Mutation;
+  readonly mutation: ListedMutation;
   /** The run that caught it; undefined if it survived. */
   readonly caught: WorkerResult | undefined;
   /** How many seeds were run. */
   readonly runs: number;
-  readonly milliseconds: number;
 }
 
 export interface SearchOptions {
   /** The maximum number of seeds per mutation. */
   readonly most: number;
-  /** The first seed. */
-  readonly from: number;
-  /** Try the seed first that is known to show the mutation. */
-  readonly known: boolean;
+  /** The first seed. Without it, the mutation's own is tried, and then those from 1 on. */
+  readonly from?: number | undefined;
   /** The number of parallel processes. */
   readonly lanes?: number;
   /** Shares the unmutated runs between searches. The caller stops it. */
@@ -98,15 +95,18 @@ class Worker {
 /** Runs of the unmutated engine: a seed that also fails there proves nothing about the mutation. */
 export class Control {
   private readonly worker = new Worker(undefined);
-  private readonly known = new Map<string, Promise<WorkerResult>>();
+  private readonly known = new Map<ListedMutation['scenario'], Map<number, Promise<WorkerResult>>>();
 
   /** The properties that the seed breaks without any mutation. */
-  async broken({ id, options, change, runs, fault }: Mutation, seed: number): Promise<readonly string[]> {
-    const key = options === undefined && change === undefined ? `${seed} ${fault ?? runs ?? ''}` : `${seed} ${id}`;
-    let result = this.known.get(key);
-    if (result === undefined) this.known.set(key, (result = this.worker.run({ id, seed, isMutated: false })));
+  async broken(mutation: ListedMutation, seed: number): Promise<readonly string[]> {
+    const { list, index, scenario } = mutation;
+    const results = this.known.get(scenario) ?? new Map<number, Promise<WorkerResult>>();
+    this.known.set(scenario, results);
+    let result = results.get(seed);
+    if (result === undefined) results.set(seed, (result = this.worker.run({ list, index, seed, isMutated: false })));
     const { properties, text } = await result;
-    if (properties.length > 0) console.error(`Seed ${seed} of ${id} fails without the mutation too: ${text}`);
+    if (properties.length > 0)
+      console.error(`${nameOf(mutation)}: seed ${seed} fails without the mutation too: ${text}`);
     return properties;
   }
 
@@ -116,7 +116,7 @@ export class Control {
 }
 
 /** Looks for a failing seed for each mutation, and returns a verdict on each, in their order. */
-export async function searchAll(mutations: readonly Mutation[], options: SearchOptions): Promise<Verdict[]> {
+export async function searchAll(mutations: readonly ListedMutation[], options: SearchOptions): Promise<Verdict[]> {
   const control = options.control ?? new Control();
   const verdicts: Verdict[] = [];
   let next = 0;
@@ -135,31 +135,30 @@ export async function searchAll(mutations: readonly Mutation[], options: SearchO
   return verdicts;
 }
 
-async function search(mutation: Mutation, control: Control, options: SearchOptions): Promise<Verdict> {
-  const began = performance.now();
+async function search(mutation: ListedMutation, control: Control, options: SearchOptions): Promise<Verdict> {
   const overlay = new Overlay(patchModule(mutation));
   const worker = new Worker(overlay);
   let runs = 0;
   try {
     for (const seed of seedsFor(mutation, options)) {
       runs++;
-      const result = await worker.run({ id: mutation.id, seed, isMutated: true });
+      const result = await worker.run({ list: mutation.list, index: mutation.index, seed, isMutated: true });
       // JSON that cannot be parsed is a mutation's effect, and no mistake in its code.
       if (/ReferenceError|TypeError|SyntaxError(?!.* JSON)/.test(result.text)) {
-        console.error(`Mutation ${mutation.id} is no valid program, and counts as a survivor: ${result.text}`);
+        console.error(`${nameOf(mutation)}: it is no valid program, and counts as a survivor: ${result.text}`);
         break;
       }
       const found = result.properties.find(
         (property) =>
           property === ENDS ||
           property === ASSERTION ||
-          mutation.properties.some((start) => property.startsWith(start)),
+          [mutation.property].flat().some((start) => property.startsWith(start)),
       );
       if (found === undefined || (await control.broken(mutation, seed)).length > 0) continue;
       const caught = { ...result, properties: [found, ...result.properties.filter((property) => property !== found)] };
-      return { mutation, caught, runs, milliseconds: performance.now() - began };
+      return { mutation, caught, runs };
     }
-    return { mutation, caught: undefined, runs, milliseconds: performance.now() - began };
+    return { mutation, caught: undefined, runs };
   } finally {
     worker.stop();
     overlay.remove();
@@ -167,8 +166,7 @@ async function search(mutation: Mutation, control: Control, options: SearchOptio
 }
 
 /** The seeds to try for a mutation, in order. */
-function* seedsFor({ id }: Mutation, { from, most, known }: SearchOptions): Generator<number> {
-  const first = known ? knownSeeds()[id] : undefined;
-  if (first !== undefined) yield first;
-  for (let seed = from; seed < from + most; seed++) if (seed !== first) yield seed;
+function* seedsFor({ seed: own }: ListedMutation, { from, most }: SearchOptions): Generator<number> {
+  if (from === undefined) yield own;
+  for (const seed of range(from ?? 1, most)) if (from !== undefined || seed !== own) yield seed;
 }

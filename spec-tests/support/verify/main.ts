@@ -50,9 +50,7 @@ async function passesStaticChecks(): Promise<boolean> {
 }
 
 async function test(): Promise<void> {
-  // The catalogs may import generated code, which the build has written by now.
-  const { catalogs } = await import('../mutations/table.js');
-  const { quick, direct, related, long } = select(changed, catalogs);
+  const { quick, direct, related, long } = select(changed);
   const records = readRecords();
   const stages = [[quick], direct, related].map((units) => plan(units, records).sort((a, b) => a.minutes - b.minutes));
   const names = stages.flat().map(({ name }) => name);

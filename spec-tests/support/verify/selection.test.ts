@@ -2,8 +2,6 @@ import { expect } from 'chai';
 import type { Unit } from '../long/runner/units.js';
 import { select } from './selection.js';
 
-const CATALOGS = new Map([['ckpt', [{ file: 'plugins/ckpt/section.ts' }, { file: 'plugins/ckpt/index.ts' }]]]);
-
 const namesOf = (units: readonly Unit[]): string[] => units.map(({ name }) => name);
 
 describe('the selection of npm run verify', () => {
@@ -15,35 +13,35 @@ describe('the selection of npm run verify', () => {
     ['packaging/debian/build', 'system/install/debian', 'system/whole'],
   ] as const) {
     it(`takes the tests of ${file} from its place in the tree`, () => {
-      const { related, long } = select([file], CATALOGS);
+      const { related, long } = select([file]);
       const tests = [...namesOf(related), ...long].join('\n');
       expect(tests).to.include(`spec-tests/${near}`).and.not.include(`spec-tests/${far}`);
     });
   }
 
   it("takes the mutations of a changed file, and only its folder's tests", () => {
-    const { direct, related } = select(['plugins/ckpt/section.ts', 'plugins/ckpt/deleted.ts'], CATALOGS);
-    expect(namesOf(direct)).to.deep.equal(['plugins/ckpt/section.ts:mutations']);
+    const { direct, related } = select(['plugins/ckpt/space.ts', 'plugins/ckpt/deleted.ts']);
+    expect(namesOf(direct)).to.deep.equal(['plugins/ckpt/space.ts:mutations']);
     expect(namesOf(related)).to.include('spec-tests/system/interop/ais-ckpt.test.ts:short');
     expect(namesOf(related).filter((name) => !/ckpt|whole/.test(name))).to.deep.equal([]);
   });
 
-  it('takes the mutations of a changed catalog', () => {
-    const catalog = 'spec-tests/support/mutations/catalog/ckpt.ts';
-    expect(namesOf(select([catalog], CATALOGS).direct)).to.deep.equal([`${catalog}:mutations`]);
+  it('takes the mutations of a changed list', () => {
+    const list = 'spec-tests/plugins/ckpt/ckpt.mutations.ts';
+    expect(namesOf(select([list]).direct)).to.deep.equal([`${list}:mutations`]);
   });
 
   it('takes a changed test alone, and only names a long one', () => {
     const changed = ['programs.test.ts', 'protos.test.ts', 'programs.long.ts'].map(
       (name) => `spec-tests/system/released/${name}`,
     );
-    const { direct, related, long } = select(changed, CATALOGS);
+    const { direct, related, long } = select(changed);
     expect([namesOf(direct), related, long]).to.deep.equal([[`${changed[0]}:short`], [], [changed[2]]]);
   });
 
   for (const file of ['core/client/protocol/control.proto', 'plugins/lck/rules.ts', 'core/base/features.ts']) {
     it(`takes an upgrade for ${file}`, () => {
-      expect(namesOf(select([file], CATALOGS).direct)).to.deep.equal([
+      expect(namesOf(select([file]).direct)).to.deep.equal([
         'spec-tests/system/released/rolling-upgrade.test.ts:short',
       ]);
     });

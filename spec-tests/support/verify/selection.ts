@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { testFilesOf, type Kind, type Unit } from '../long/runner/units.js';
-import { affectedBy, type Mutation } from '../mutations/mutation.js';
+import { listsAffectedBy, mutationLists } from '../mutations/lists.js';
 
 const SYSTEM = 'spec-tests/system';
 /** The tests of the sources that have no folder of their own in spec-tests. The files at the top count as packaging. */
@@ -17,11 +17,11 @@ const UPGRADE = 'spec-tests/system/released/rolling-upgrade.test.ts';
 /** These files decide what a node sends to the nodes of earlier releases. */
 const PROTOCOL = /^(core|plugins)\/.*(\.proto|\/rules\.ts|\/features\.ts)$/;
 /** Estimates, until a unit has passed once. */
-const MINUTES = { quick: 1, file: 0.3, mutation: 0.05 };
+const MINUTES = { quick: 1, file: 0.3, mutations: 0.15 };
 
 export interface Selection {
   readonly quick: Unit;
-  /** The changed tests, the mutations of the changed sources and catalogs, and an upgrade if a protocol has changed. */
+  /** The changed tests, the mutations of the changed sources and lists, and an upgrade if a protocol has changed. */
   readonly direct: readonly Unit[];
   /** The other tests of the changed folders. */
   readonly related: readonly Unit[];
@@ -30,10 +30,8 @@ export interface Selection {
 }
 
 /** Selects the tests of the working directory for these changed files, which may have been deleted. */
-export function select(
-  changed: readonly string[],
-  catalogs: ReadonlyMap<string, readonly Pick<Mutation, 'file'>[]>,
-): Selection {
+export function select(changed: readonly string[]): Selection {
+  const lists = mutationLists();
   const all = testFilesOf('.');
   const sources = changed.filter((file) => !/\.(test|long)\.ts$/.test(file));
   const concerned = new Set(sources.flatMap((file) => relatedTo(file, all)));
@@ -42,8 +40,7 @@ export function select(
   const tests = all.filter((test) => isDirect(test) || concerned.has(test));
   const short = tests.filter((test) => test.endsWith('.test.ts'));
   const mutated = changed.flatMap((source) => {
-    const minutes =
-      MINUTES.mutation * [...catalogs].flatMap(([name, catalog]) => affectedBy(source, name, catalog)).length;
+    const minutes = MINUTES.mutations * listsAffectedBy(source, lists).length;
     const unit = unitOf(`${source}:mutations`, MUTATIONS, 'simulation', minutes, { CHORALE_MUTATED_FILE: source });
     return minutes === 0 ? [] : unit;
   });

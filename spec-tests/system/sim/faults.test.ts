@@ -4,7 +4,7 @@ import { FAULT_KINDS } from '../../support/sim/generate-episodes.js';
 import { generatePlan } from '../../support/sim/generate.js';
 import type { Episode, Plan } from '../../support/sim/plan.js';
 import { runPlan } from '../../support/sim/run.js';
-import { oneDirectionCut } from '../../support/mutations/changes.js';
+import { oneDirectionCut } from '../../support/sim/plan-changes.js';
 
 /** Four nodes that talk, and these faults. */
 function planOf(...episodes: Episode[]): Plan {

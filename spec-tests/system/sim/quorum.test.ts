@@ -7,7 +7,7 @@ import { generatePlan } from '../../support/sim/generate.js';
 import type { Episode, PlannedNode } from '../../support/sim/plan.js';
 import { runPlan } from '../../support/sim/run.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
-import { followedQuorum } from '../../support/mutations/changes.js';
+import { followedQuorum } from '../../support/sim/plan-changes.js';
 import { QUICK_RING } from './cluster-run.js';
 import { Story } from './story.js';
 

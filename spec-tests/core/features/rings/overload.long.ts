@@ -4,7 +4,7 @@ import { generatePlan } from '../../../support/sim/generate.js';
 import type { Plan } from '../../../support/sim/plan.js';
 import { runPlan } from '../../../support/sim/run.js';
 import { runOverload, violationsOf, type Overload } from '../rings/backbone/overload.js';
-import { crashAfterLoss, sharedRecovery } from '../../../support/mutations/changes.js';
+import { crashAfterLoss, sharedRecovery } from '../../../support/sim/plan-changes.js';
 import { seeds } from '../../../support/effort.js';
 
 const RECOVERY_SEEDS = 100;

@@ -1,0 +1,78 @@
+import type { Mutation } from '../../../../../support/mutations/mutation.js';
+import { runEffects } from './effects-run.js';
+
+export const mutations: readonly Mutation[] = [
+  {
+    breaks: 'effects: the id is stable',
+    scenario: runEffects,
+    property: 'effects: the id is stable',
+    seed: 1,
+    file: 'core/features/coordination/defined/effects/host.ts',
+    find: 'id: effectId!,',
+    replace: 'id: start.key,',
+  },
+  {
+    breaks: 'effects: only a committed one runs',
+    scenario: runEffects,
+    property: 'effects: only a committed one runs',
+    seed: 2,
+    file: 'core/features/coordination/defined/transaction.ts',
+    find: '} catch (thrown) {\n      this.writes = new Layer(input.keys);',
+    replace: `} catch (thrown) {
+      for (const key of [...this.writes.entries.keysFrom("")]) if (!key.startsWith(TIMER_PREFIX)) this.writes.forget(key);`,
+  },
+  {
+    breaks: 'effects: each runs at least once',
+    scenario: runEffects,
+    property: 'effects: each runs at least once',
+    seed: 1,
+    file: 'core/features/coordination/defined/effects/completion.ts',
+    find: "|| !has('failed')) return next;",
+    replace: "|| !has('failed')) return undefined;",
+  },
+  {
+    breaks: 'effects: the result counts once',
+    scenario: runEffects,
+    property: 'effects: the result counts once',
+    seed: 2,
+    file: 'core/features/coordination/defined/effects/runs.ts',
+    find: '${effect.id} ',
+    replace: '',
+  },
+  {
+    breaks: 'effects: the concurrency is limited',
+    scenario: runEffects,
+    property: 'effects: the concurrency is limited',
+    seed: 1,
+    file: 'core/features/coordination/defined/effects/scheduler.ts',
+    find: 'if (run.name === name && !run.isOverdue) free--;',
+    replace: 'void run;',
+  },
+  {
+    breaks: 'effects: the timeout aborts',
+    scenario: runEffects,
+    property: 'effects: the timeout aborts',
+    seed: 1,
+    file: 'core/features/coordination/defined/effects/thread.ts',
+    find: 'this.abort(run, true);',
+    replace: '',
+  },
+  {
+    breaks: 'effects: only a fault repeats a run',
+    scenario: runEffects,
+    property: 'effects: only a fault repeats a run',
+    seed: 3,
+    file: 'core/features/coordination/defined/executor-choice.ts',
+    find: ' || current.dueEffects.size > 0',
+    replace: '',
+  },
+  {
+    breaks: 'effects: no secret is shown',
+    scenario: runEffects,
+    property: 'effects: no secret is shown',
+    seed: 1,
+    file: 'core/features/coordination/defined/effects/host.ts',
+    find: 'hideSecrets(text, settings)',
+    replace: 'text',
+  },
+];

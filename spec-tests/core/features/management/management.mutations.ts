@@ -1,0 +1,68 @@
+import type { Mutation } from '../../../support/mutations/mutation.js';
+import { runManagement } from './management-run.js';
+
+export const mutations: readonly Mutation[] = [
+  {
+    breaks: 'a new version is higher than any that a member has prepared',
+    scenario: runManagement,
+    property: 'config: a version is one file',
+    seed: 17,
+    file: 'core/features/management/engine/ring-view.ts',
+    find: '.map(({ promised }) => promised)',
+    replace: '.map(() => 0)',
+  },
+  {
+    breaks: 'all members switch the votes at the commit',
+    scenario: runManagement,
+    property: 'config: a change costs no quorum',
+    seed: 12,
+    file: 'core/features/management/engine/engine.ts',
+    find: 'if (listsNode || !sameVotes(view.latest, summary)) this.useVotes(summary);',
+    replace: '',
+  },
+  {
+    breaks: 'a pushed file contains all earlier changes',
+    scenario: runManagement,
+    property: 'config: no applied push is lost',
+    seed: 7,
+    file: 'core/features/management/engine/rules.ts',
+    find: 'if (version !== 0 && version < latest) {',
+    replace: 'if (version < 0) {',
+  },
+  {
+    breaks: 'every node lists a host before that starts',
+    scenario: runManagement,
+    property: 'config: all nodes list a host before it starts',
+    seed: 38,
+    file: 'core/features/management/engine/rules.ts',
+    find: '  if (view.absent.length > 0) return downDuringAddition(view);\n',
+    replace: '',
+  },
+  {
+    breaks: 'a pushed file is installed only when all nodes have confirmed it',
+    scenario: runManagement,
+    property: 'config: a file that separates nodes is not installed',
+    seed: 1,
+    file: 'core/features/management/engine/trial.ts',
+    find: 'allAre(Phase.CONFIRMED) ||',
+    replace: 'quorum.quorate ||',
+  },
+  {
+    breaks: 'nodes meet again after a failure during the confirmation',
+    scenario: runManagement,
+    property: 'config: all nodes end with one file',
+    seed: 1,
+    file: 'core/features/management/engine/trial.ts',
+    find: 'config.tryOut(this.version, () => undefined);',
+    replace: '',
+  },
+  {
+    breaks: 'a push that is reported as rolled back is installed nowhere',
+    scenario: runManagement,
+    property: 'config: a refused push changes no node',
+    seed: 16,
+    file: 'core/features/management/engine/coordinator.ts',
+    find: ' && !trial.hasConfirmed',
+    replace: '',
+  },
+];

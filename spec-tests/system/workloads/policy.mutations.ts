@@ -1,0 +1,78 @@
+import type { Mutation } from '../../support/mutations/mutation.js';
+import { runPolicy } from './policy-run.js';
+import { RULES } from './supervision-rules.js';
+
+export const mutations: readonly Mutation[] = [
+  {
+    breaks: 'a lost carrier moves the address',
+    scenario: runPolicy,
+    property: RULES.carrier,
+    seed: 3,
+    file: 'core/sdk/supervision/carrier.ts',
+    find: 'count >= CHECKS_BEFORE_MOVE',
+    replace: 'false',
+  },
+  {
+    breaks: 'a node that was given up comes last',
+    scenario: runPolicy,
+    property: RULES.moves,
+    seed: 1,
+    file: 'core/sdk/supervision/faults.ts',
+    find: '? fault.sequence : 0',
+    replace: '? 0 : 0',
+  },
+  {
+    breaks: 'a failover does not count against the node',
+    scenario: runPolicy,
+    property: RULES.isolation,
+    seed: 12,
+    file: 'plugins/amf/model/error-recovery.ts',
+    find: 'const isAsked = asksForEscalation(node.configuration);',
+    replace: 'const isAsked = true;',
+  },
+  {
+    breaks: 'no failure relies on a broken standby',
+    scenario: runPolicy,
+    property: RULES.reported,
+    seed: 4,
+    file: 'plugins/amf/readiness.ts',
+    find: "isDoubtful && departure.kind === 'failure'",
+    replace: 'false',
+  },
+  {
+    breaks: 'a drain tries each node once',
+    scenario: runPolicy,
+    property: RULES.drain,
+    seed: 4,
+    file: 'plugins/amf/node/handover.ts',
+    find: 'this.failed.add(name);',
+    replace: ';',
+  },
+  {
+    breaks: 'a frozen resource is not checked',
+    scenario: runPolicy,
+    property: RULES.freeze,
+    seed: 6,
+    file: 'plugins/amf/node/agent-resource.ts',
+    find: 'this.isFrozen = isFrozen;',
+    replace: '',
+  },
+  {
+    breaks: 'a node learns the events that it has missed',
+    scenario: runPolicy,
+    property: RULES.history,
+    seed: 9,
+    file: 'core/sdk/supervision/history.ts',
+    find: 'senders.size < 2',
+    replace: 'true',
+  },
+  {
+    breaks: 'fencing keeps quorum',
+    scenario: runPolicy,
+    property: RULES.budget,
+    seed: 11,
+    file: 'plugins/fence/engine.ts',
+    find: 'this.obstacleToRequest(nodeId) !== undefined',
+    replace: 'false',
+  },
+];
