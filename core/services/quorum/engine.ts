@@ -9,6 +9,7 @@ import type { SyncParticipant } from '../../host/sync/participant.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { Refusals, requestHandlers } from '../handlers.js';
 import { event, response, Track } from '../../client/protocol/packet.js';
+import { ResponseId } from './protocol.js';
 
 export interface QuorumDependencies {
   readonly logger: Logger;
@@ -17,17 +18,6 @@ export interface QuorumDependencies {
   /** The node reports on a remote ring, as a satellite does, and gets the membership from its provider. Default: false. */
   readonly isRemote?: boolean;
 }
-
-const ResponseId = {
-  GET_QUORATE: 0,
-  TRACK_START: 1,
-  TRACK_STOP: 2,
-  V0_QUORUM_EVENT: 3,
-  GET_TYPE: 4,
-  MODEL_GET_TYPE: 5,
-  V1_QUORUM_EVENT: 6,
-  V1_NODE_LIST_EVENT: 7,
-} as const;
 
 const nowhere: RingId = { representative: 0, seq: 0 };
 

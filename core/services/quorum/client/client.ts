@@ -9,6 +9,7 @@ import {
   type CallOptions,
   type TrackOptions,
 } from '../../../client/service-client.js';
+import { RequestId, ResponseId } from '../protocol.js';
 
 /** Quorum was gained, lost or recalculated (quorum_notification). */
 export interface QuorumChange {
@@ -34,8 +35,6 @@ export type QuorumEvent = QuorumChange | QuorumNodes;
 /** `free`: there is no quorum provider, so every node is always quorate. `set`: a provider is configured. */
 export type QuorumType = 'free' | 'set';
 
-const RequestId = { GET_QUORATE: 0, TRACK_START: 1, TRACK_STOP: 2, MODEL_GET_TYPE: 4 } as const;
-const EventId = { QUORUM: 6, NODES: 7 } as const;
 /** The model whose events include the ring id. */
 const MODEL_V1 = 1;
 
@@ -85,14 +84,14 @@ export class QuorumClient extends ServiceClient<QuorumEvent> {
 
   protected read(message: MessageView): QuorumEvent | undefined {
     switch (message.i32(0)) {
-      case EventId.QUORUM:
+      case ResponseId.V1_QUORUM_EVENT:
         return {
           kind: 'quorum',
           quorate: message.u32(24) !== 0,
           ringId: ringIdAt(message, 32),
           members: u32sAt(message, 52, message.u32(48)),
         };
-      case EventId.NODES: {
+      case ResponseId.V1_NODE_LIST_EVENT: {
         const [members, joined, left] = [message.u32(40), message.u32(48), message.u32(56)];
         return {
           kind: 'nodes',
