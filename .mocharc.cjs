@@ -1,4 +1,4 @@
-const { existsSync, readFileSync, readdirSync } = require('node:fs');
+const { existsSync, readdirSync } = require('node:fs');
 const { availableParallelism } = require('node:os');
 const { buildFor } = require('./spec-tests/support/current-build.cjs');
 const { COMPILER_OPTIONS, HEAP_OPTIONS } = require('./spec-tests/support/v8-options.cjs');
@@ -13,27 +13,28 @@ const named = process.argv
 const isLong = process.env['CHORALE_LONG_TESTS'] === 'true';
 const isCi = process.env['CI'] === 'true';
 
-/** A file is in the group `quick`, unless it has the mark `// @slow` or `// @simulation`. */
-const groupOf = (file) => /^\/\/ @(slow|simulation)$/m.exec(readFileSync(file, 'utf8'))?.[1] ?? 'quick';
-const groups = (process.env['CHORALE_GROUPS'] ?? (isCi ? 'quick,slow,simulation' : 'quick')).split(',');
-/** Files to run whatever their group, one on each line. */
+/** The suffix of a file is its tier. Mocha runs a `.long.ts` only if the command line names it. */
+const TIERS = ['test', 'sim', 'lab'];
+const tierOf = (file) => TIERS.find((tier) => file.endsWith(`.${tier}.ts`));
+const tiers = process.env['CHORALE_TIERS']?.split(',') ?? (isCi ? TIERS : ['test']);
+/** Files to run whatever their tier, one on each line. */
 const extraFiles = (process.env['CHORALE_EXTRA_FILES'] ?? '').split('\n');
 
 /** The slowest suites start first, so that no worker is left with one at the end. */
 function testFiles() {
   const files = ['spec-tests/system/interop', 'spec-tests/system/sim', 'examples', 'spec-tests'].flatMap((folder) =>
     readdirSync(folder, { recursive: true })
-      .filter((name) => name.endsWith('.test.ts') && !/(^|\/)(\.|node_modules\/)/.test(name))
+      .filter((name) => tierOf(name) && !/(^|\/)(\.|node_modules\/)/.test(name))
       .sort()
       .map((name) => `${folder}/${name}`),
   );
-  return [...new Set(files)].filter((file) => groups.includes(groupOf(file)) || extraFiles.includes(file));
+  return [...new Set(files)].filter((file) => tiers.includes(tierOf(file)) || extraFiles.includes(file));
 }
 
-/** The slow tests measure speed and memory, so they keep V8's defaults. Long runs gain from full optimization. */
+/** The tests in real time measure speed and memory, so they keep V8's defaults. Long runs gain from full optimization. */
 function v8Options() {
-  if (groups.join() === 'simulation') return [...HEAP_OPTIONS, ...(isLong ? [] : COMPILER_OPTIONS)];
-  return groups.join() === 'quick' && named.length === 0 ? COMPILER_OPTIONS : [];
+  if (tiers.join() === 'sim') return [...HEAP_OPTIONS, ...(isLong ? [] : COMPILER_OPTIONS)];
+  return tiers.join() === 'test' && named.length === 0 ? COMPILER_OPTIONS : [];
 }
 
 buildFor(named.length > 0 ? named : ['spec-tests']);
@@ -47,11 +48,11 @@ module.exports = {
   require: ['./spec-tests/support/worker-process.ts', './spec-tests/support/reporter.ts'],
   reporter: 'project',
   // "npx mocha FILE" runs that file alone, in this process.
-  parallel: named.length !== 1 || !named[0].endsWith('.test.ts'),
-  extension: ['test.ts'],
+  parallel: named.length !== 1 || !tierOf(named[0]),
+  extension: TIERS.map((tier) => `${tier}.ts`),
   recursive: true,
   // The laboratory's tests wait more than they compute.
-  jobs: availableParallelism() + (process.getuid() === 0 && groups.includes('slow') ? 2 : 1),
+  jobs: availableParallelism() + (process.getuid() === 0 && tiers.includes('lab') ? 2 : 1),
   ...(named.length === 0 && { spec: testFiles() }),
   // This only ends a test that hangs: it has to hold on a busy machine.
   timeout: isLong ? 1_800_000 : 180_000,

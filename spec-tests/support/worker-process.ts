@@ -26,7 +26,7 @@ export const mochaHooks = {
   beforeEach(this: Mocha.Context): void {
     process.title = relative(process.cwd(), this.currentTest!.file!);
     // Simulations get only the CPU time that the other tests leave. `.ci/run` and the long tests limit their total.
-    if (process.env['CHORALE_GROUPS'] === 'simulation') this.currentTest!.timeout(0);
+    if (process.env['CHORALE_TIERS'] === 'sim') this.currentTest!.timeout(0);
   },
 
   afterAll: measureFile,

@@ -1,6 +1,4 @@
-// @minutes 4
-// @busy
-// @minutes-alone 4
+// @cpus 1
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
@@ -47,14 +45,14 @@ function bytesReceived({ pid }: Daemon): number {
   return Number(/eth0:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/net/dev`, 'utf8'))![1]);
 }
 
-describe('a join with 100 MB over 100 Mbit/s', function () {
+describe('a join with 100 MB over 100 Mbit/s @alone', function () {
   needsLab(this);
   let lab: Lab;
   afterEach(() => lab.close());
 
   for (const { sections, nodes, transport, killsDonor } of CASES) {
     const title = `${sections} sections on ${nodes} nodes with ${transport}${killsDonor ? ', and kill -9 of the donor' : ''}`;
-    it(`delays no call on another node: ${title} @alone`, async () => {
+    it(`delays no call on another node: ${title}`, async () => {
       const quorum = nodes === 2 ? ['two_node: 1'] : [];
       lab = new Lab({ nodes, transport, quorum, token: 'default', services: ['chorale/ckpt'], clientsOutside: true });
       const holders = lab.start(...Array.from({ length: nodes }, () => 'chorale' as const));

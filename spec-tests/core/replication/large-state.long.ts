@@ -1,6 +1,4 @@
-// @minutes 3
-// @busy
-// @minutes-alone 2
+// @cpus 1
 import { EventEmitter, once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';

@@ -1,6 +1,5 @@
-// @minutes 15
 // @needs cc valgrind
-// @busy
+// @cpus 1
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +13,7 @@ const FOLDER = 'spec-tests/plugins/ais/native';
 const FOUND = /==\d+==|Sanitizer|runtime error/;
 /** A slice has the rows whose number ends in one digit, from the tables of two services. */
 const SERVICES = ['amf', 'ckpt', 'clm', 'evt', 'lck', 'msg', 'tmr'];
-const SLICE_SUITES = [0, 3].map((step) => `${SERVICES[(RUN_SEED + step) % SERVICES.length]}.test.ts`);
+const SLICE_SUITES = [0, 3].map((step) => `${SERVICES[(RUN_SEED + step) % SERVICES.length]}.lab.ts`);
 const SLICE_ROWS = ['--grep', `[A-Z]-\\d${1 + (RUN_SEED % 9)}[:,]`];
 
 /** The rows of all tables with the C libraries, under tools that find data races and memory errors. */
@@ -30,7 +29,7 @@ describe('the C libraries', function () {
       const env = { ...process.env, CHORALE_C_CHECK: check, CHORALE_LONG_TESTS: '', MOCHA_WORKER_ID: undefined };
       const suites = SLICE
         ? SLICE_SUITES
-        : readdirSync(join(CHECKOUT, FOLDER)).filter((name) => name.endsWith('.test.ts'));
+        : readdirSync(join(CHECKOUT, FOLDER)).filter((name) => /\.(test|sim|lab)\.ts$/.test(name));
       const words = [
         'node_modules/mocha/bin/mocha.js',
         ...suites.map((name) => join(FOLDER, name)),

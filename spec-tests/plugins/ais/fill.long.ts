@@ -1,5 +1,4 @@
-// @busy
-// @minutes 8
+// @cpus 1
 // @parts 4
 import { expect } from 'chai';
 import { readFileSync } from 'node:fs';

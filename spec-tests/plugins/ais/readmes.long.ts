@@ -1,4 +1,3 @@
-// @minutes 0.5
 import { expect } from 'chai';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,3 @@
-// @minutes 2
 import { expect } from 'chai';
 import { takeOver } from '../ckpt/takeover.js';
 

@@ -1,4 +1,3 @@
-// @minutes 2
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';

@@ -1,4 +1,3 @@
-// @minutes 1
 import { amfFailover } from '../../system/interop/amf-failover.js';
 
 // The flood takes all CPUs from the tests that would run beside it.

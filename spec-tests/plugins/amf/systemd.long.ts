@@ -1,4 +1,3 @@
-// @minutes 3
 // @needs root nginx pg_ctlcluster
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';

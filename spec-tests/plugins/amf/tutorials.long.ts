@@ -1,4 +1,3 @@
-// @minutes 6
 // @needs root /usr/lib/ocf/resource.d/heartbeat/IPaddr2 apache2 nginx psql mariadbd redis-server tgtd haproxy named host slapd ldapsearch rsync memcached wget
 import { expect } from 'chai';
 import { needsLab } from '../../system/interop/lab.js';

@@ -1,4 +1,3 @@
-// @minutes 3
 // @needs root /usr/sbin/corosync /usr/lib/ocf/resource.d/heartbeat/Dummy
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';

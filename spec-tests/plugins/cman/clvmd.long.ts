@@ -1,6 +1,5 @@
-// @minutes 10
 // @needs root qemu-system-x86_64 busybox cpio $CLVMD_SBIN
-// @busy
+// @cpus 1
 import { expect } from 'chai';
 import { START_LVMLOCKD, WITHOUT_UDEV, startDlm } from '../fence/shared-storage/dlm.js';
 import { Machines, terminate } from '../fence/shared-storage/machines.js';

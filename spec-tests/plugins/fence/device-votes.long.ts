@@ -1,4 +1,3 @@
-// @minutes 2
 // @needs root corosync-qdevice corosync-qnetd
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

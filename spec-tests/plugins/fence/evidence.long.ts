@@ -1,5 +1,4 @@
 // @needs fence_scsi
-// @minutes 1
 import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import { hasStatus } from '../../../plugins/fence/agents/metadata.js';

@@ -1,4 +1,3 @@
-// @minutes 2
 // @needs fence_lpar
 import { execFile } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';

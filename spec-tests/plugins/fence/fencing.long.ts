@@ -1,6 +1,4 @@
-// @minutes 2
 // @needs root fence_ifmib snmpd snmpget
-// @minutes-alone 0.5
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';

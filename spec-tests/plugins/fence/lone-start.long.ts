@@ -1,4 +1,3 @@
-// @minutes 1
 // @needs root
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';

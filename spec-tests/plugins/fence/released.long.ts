@@ -1,4 +1,3 @@
-// @minutes 2
 import { expect } from 'chai';
 import { needsReleases, releasedDaemon } from '../../system/released/builds.js';
 import { PREVIOUS_RELEASE } from '../../system/released/releases.js';

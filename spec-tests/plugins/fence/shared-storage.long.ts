@@ -1,6 +1,5 @@
-// @minutes 10
 // @needs root qemu-system-x86_64 busybox cpio
-// @busy
+// @cpus 1
 import { rmSync } from 'node:fs';
 import { expect } from 'chai';
 import { START_LVMLOCKD, startDlm } from './shared-storage/dlm.js';

@@ -1,4 +1,3 @@
-// @minutes 20
 // @parts 2
 // @needs root qemu-system-x86_64 busybox cpio corosync-qdevice corosync-qnetd
 import { expect } from 'chai';

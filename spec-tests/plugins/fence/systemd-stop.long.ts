@@ -1,4 +1,3 @@
-// @minutes 2
 // @needs root systemd-nspawn fence_apc telnet
 import { expect } from 'chai';
 import { needsLab } from '../../system/interop/lab.js';

@@ -1,4 +1,3 @@
-// @minutes 2
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { needsReleases, releasedDaemon } from '../../system/released/builds.js';

@@ -1,4 +1,3 @@
-// @minutes 22
 // @parts 2
 // @needs root qemu-system-x86_64 busybox cpio
 import { setTimeout as sleep } from 'node:timers/promises';

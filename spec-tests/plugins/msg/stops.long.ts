@@ -1,4 +1,3 @@
-// @minutes 1
 import { expect } from 'chai';
 import { join } from 'node:path';
 import { B_01_01, SA_TIME_END, type SaError } from 'chorale/sdk';

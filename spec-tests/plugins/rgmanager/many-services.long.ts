@@ -1,4 +1,3 @@
-// @minutes 1
 import { mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -14,7 +13,7 @@ const PATIENCE_MS = 600_000;
 const MAX_STALL_MS = 150;
 const MAX_MEMORY_MB = 200;
 
-describe('the resource manager with 200 services of five resources, on three daemons', function () {
+describe('the resource manager with 200 services of five resources, on three daemons @alone', function () {
   this.timeout(2 * PATIENCE_MS);
   let cluster: TestCluster;
   const fileOf = (name: string): string => join(cluster.directory, name);
@@ -56,7 +55,7 @@ esac
   });
   after(() => cluster.close());
 
-  it('starts them and fails them over with bounded memory, and without delaying the token @alone', async () => {
+  it('starts them and fails them over with bounded memory, and without delaying the token', async () => {
     const running = (id: number): string[] => readdirSync(fileOf(`runs-${id}`));
     const timed = async (what: string, holds: () => boolean): Promise<number> => {
       const began = Date.now();

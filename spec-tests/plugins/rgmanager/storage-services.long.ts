@@ -1,6 +1,5 @@
-// @minutes 15
 // @needs root qemu-system-x86_64 busybox cpio
-// @busy
+// @cpus 1
 import { expect } from 'chai';
 import { WITHOUT_UDEV } from '../fence/shared-storage/dlm.js';
 import { Machines } from '../fence/shared-storage/machines.js';

@@ -22,7 +22,7 @@ describe('the selection of npm run verify', () => {
   it("takes the mutations of a changed file, and only its folder's tests", () => {
     const { direct, related } = select(['plugins/ckpt/space.ts', 'plugins/ckpt/deleted.ts']);
     expect(namesOf(direct)).to.deep.equal(['plugins/ckpt/space.ts:mutations']);
-    expect(namesOf(related)).to.include('spec-tests/system/interop/ais-ckpt.test.ts:short');
+    expect(namesOf(related)).to.include('spec-tests/system/interop/ais-ckpt.lab.ts:short');
     expect(namesOf(related).filter((name) => !/ckpt|whole/.test(name))).to.deep.equal([]);
   });
 
@@ -32,7 +32,7 @@ describe('the selection of npm run verify', () => {
   });
 
   it('takes a changed test alone, and only names a long one', () => {
-    const changed = ['programs.test.ts', 'protos.test.ts', 'programs.long.ts'].map(
+    const changed = ['programs.lab.ts', 'protos.test.ts', 'programs.sim.long.ts'].map(
       (name) => `spec-tests/system/released/${name}`,
     );
     const { direct, related, long } = select(changed);
@@ -41,9 +41,7 @@ describe('the selection of npm run verify', () => {
 
   for (const file of ['core/client/protocol/control.proto', 'plugins/lck/rules.ts', 'core/base/features.ts']) {
     it(`takes an upgrade for ${file}`, () => {
-      expect(namesOf(select([file]).direct)).to.deep.equal([
-        'spec-tests/system/released/rolling-upgrade.test.ts:short',
-      ]);
+      expect(namesOf(select([file]).direct)).to.deep.equal(['spec-tests/system/released/rolling-upgrade.lab.ts:short']);
     });
   }
 });

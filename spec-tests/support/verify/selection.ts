@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { testFilesOf, type Kind, type Unit } from '../long/runner/units.js';
+import { TEST_FILE, cpusOf, kindOf, testFilesOf, type Kind, type Unit } from '../long/runner/units.js';
 import { listsAffectedBy, mutationLists } from '../mutations/lists.js';
 
 const SYSTEM = 'spec-tests/system';
@@ -12,8 +12,8 @@ const WITHOUT_MIRROR: Readonly<Record<string, readonly string[]>> = {
   'core/roles': ['core/daemon', 'core/cli', 'system/whole'],
   'core/migrations': ['system/released', 'core/features/cluster-map', 'core/daemon/state'],
 };
-const MUTATIONS = 'spec-tests/system/sim/mutations.test.ts';
-const UPGRADE = 'spec-tests/system/released/rolling-upgrade.test.ts';
+const MUTATIONS = 'spec-tests/system/sim/mutations.sim.ts';
+const UPGRADE = 'spec-tests/system/released/rolling-upgrade.lab.ts';
 /** These files decide what a node sends to the nodes of earlier releases. */
 const PROTOCOL = /^(core|plugins)\/.*(\.proto|\/rules\.ts|\/features\.ts)$/;
 /** Estimates, until a unit has passed once. */
@@ -33,19 +33,19 @@ export interface Selection {
 export function select(changed: readonly string[]): Selection {
   const lists = mutationLists();
   const all = testFilesOf('.');
-  const sources = changed.filter((file) => !/\.(test|long)\.ts$/.test(file));
+  const sources = changed.filter((file) => !TEST_FILE.test(file));
   const concerned = new Set(sources.flatMap((file) => relatedTo(file, all)));
   const hasProtocol = changed.some((file) => PROTOCOL.test(file));
   const isDirect = (test: string): boolean => changed.includes(test) || (hasProtocol && test === UPGRADE);
   const tests = all.filter((test) => isDirect(test) || concerned.has(test));
-  const short = tests.filter((test) => test.endsWith('.test.ts'));
+  const short = tests.filter((test) => !test.endsWith('.long.ts'));
   const mutated = changed.flatMap((source) => {
     const minutes = MINUTES.mutations * listsAffectedBy(source, lists).length;
     const unit = unitOf(`${source}:mutations`, MUTATIONS, 'simulation', minutes, { CHORALE_MUTATED_FILE: source });
     return minutes === 0 ? [] : unit;
   });
   return {
-    quick: unitOf('quick-tests', undefined, 'alone', MINUTES.quick, { CHORALE_GROUPS: 'quick' }),
+    quick: unitOf('quick-tests', undefined, 'alone', MINUTES.quick, { CHORALE_TIERS: 'test' }),
     direct: [...short.filter(isDirect).flatMap(unlessQuick), ...mutated],
     related: short.filter((test) => !isDirect(test) && test !== MUTATIONS).flatMap(unlessQuick),
     long: tests.filter((test) => test.endsWith('.long.ts')),
@@ -79,10 +79,9 @@ function relatedTo(file: string, tests: readonly string[]): string[] {
 
 /** The suffix keeps a short pass from counting as a pass of the same file in the long tests. */
 function unlessQuick(file: string): Unit[] {
-  const marks: string[] = readFileSync(file, 'utf8').match(/(?<=^\/\/ @)(slow|simulation|busy)$/gm) ?? [];
-  if (!marks.includes('slow') && !marks.includes('simulation')) return [];
-  const kind = marks.includes('simulation') ? 'simulation' : marks.includes('busy') ? 'busy' : 'waiting';
-  return [unitOf(`${file}:short`, file, kind, MINUTES.file)];
+  if (file.endsWith('.test.ts')) return [];
+  const minCpus = cpusOf(file, readFileSync(file, 'utf8'));
+  return [{ ...unitOf(`${file}:short`, file, kindOf(file), MINUTES.file), minCpus }];
 }
 
 function unitOf(name: string, file: string | undefined, kind: Kind, minutes: number, short: Unit['short'] = {}): Unit {

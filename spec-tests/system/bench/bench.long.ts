@@ -1,4 +1,3 @@
-// @minutes 15
 // @needs redis-server
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

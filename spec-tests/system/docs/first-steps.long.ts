@@ -1,4 +1,3 @@
-// @minutes 10
 // @needs root unshare setpriv ip cc make pkg-config
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,3 @@
-// @minutes 10
 // @needs root debootstrap systemd-nspawn
 import { randomBytes } from 'node:crypto';
 import { expect } from 'chai';

@@ -1,4 +1,3 @@
-// @minutes 1
 import { expect } from 'chai';
 import { readExamples } from '../../../packaging/docs/texts.js';
 import { Project } from '../install/project.js';

@@ -1,5 +1,4 @@
-// @minutes 1
-// @busy
+// @cpus 1
 import { execFile } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,4 @@
-// @minutes 12
-// @busy
+// @cpus 1
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';

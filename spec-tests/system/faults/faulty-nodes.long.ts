@@ -1,6 +1,3 @@
-// @minutes 12
-// @parts 2
-// @minutes-alone 9
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { ControlClient } from '../../../core/client/control-client.js';

@@ -1,7 +1,5 @@
-// @minutes 15
 // @needs root debootstrap systemd-nspawn
-// @busy
-// @minutes-alone 3
+// @cpus 1
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
 import { spawnSync } from '../../support/commands.js';

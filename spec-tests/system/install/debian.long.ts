@@ -1,6 +1,5 @@
-// @minutes 10
 // @needs root debootstrap systemd-nspawn lintian
-// @busy
+// @cpus 1
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect } from 'chai';

@@ -1,6 +1,5 @@
-// @minutes 8
 // @needs g++ make python3
-// @busy
+// @cpus 1
 import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';

@@ -1,7 +1,6 @@
-// @minutes 18
 // @parts 2
 // @needs micromamba x86_64-linux-gnu-g++ aarch64-linux-gnu-g++
-// @busy
+// @cpus 1
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

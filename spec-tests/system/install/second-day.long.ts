@@ -1,4 +1,3 @@
-// @minutes 6
 // @needs root systemd-nspawn nft /usr/lib/ocf/resource.d/heartbeat/IPaddr2
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

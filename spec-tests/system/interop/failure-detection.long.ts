@@ -1,7 +1,5 @@
-// @minutes 32
-// @parts 4
+// @parts 2
 // @needs sbd
-// @minutes-alone 16
 import { fileURLToPath } from 'node:url';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

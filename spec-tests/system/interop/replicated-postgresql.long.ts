@@ -1,4 +1,3 @@
-// @minutes 8
 // @needs root systemd-nspawn pacemakerd pcs fence_apc telnet nft /usr/lib/postgresql/15
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';

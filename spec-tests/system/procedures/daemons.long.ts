@@ -1,6 +1,4 @@
-// @busy
 // @cpus 2
-// @minutes 49
 // @parts 7
 // @needs root tc corosync-qdevice corosync-qnetd
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';

@@ -1,6 +1,4 @@
-// @busy
 // @cpus 2
-// @minutes 4
 // @needs root tc
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

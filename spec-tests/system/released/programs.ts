@@ -29,23 +29,23 @@ export class ReleasedPrograms extends Project {
       execFileSync('tar', ['-xC', this.folder], { input });
       cpSync(join(CHECKOUT, SEED_SUPPORT), join(this.folder, commit, SEED_SUPPORT));
       // These use the release's other test support or its daemon's sources, which are not part of its package.
-      for (const test of this.filesOf(commit, '.test.ts'))
+      for (const test of this.filesOf(commit, /\.(test|sim|lab)\.ts$/))
         if (OUTSIDE_IMPORT.test(readFileSync(test, 'utf8'))) rmSync(test);
     }
-    const protos = SUPPORTED_RELEASES.flatMap(({ commit }) => this.filesOf(commit, '.proto'));
+    const protos = SUPPORTED_RELEASES.flatMap(({ commit }) => this.filesOf(commit, /\.proto$/));
     await this.output('chorale', 'proto', ...protos.filter((file) => !existsSync(`${file}.ts`)));
     this.write('tsconfig.json', JSON.stringify({ compilerOptions: COMPILER_OPTIONS }));
     await this.output('tsc');
   }
 
-  private filesOf(commit: string, ending: string): string[] {
+  private filesOf(commit: string, name: RegExp): string[] {
     const files = readdirSync(join(this.folder, commit), { recursive: true, encoding: 'utf8' });
-    return files.filter((file) => file.endsWith(ending)).map((file) => join(this.folder, commit, file));
+    return files.filter((file) => name.test(file)).map((file) => join(this.folder, commit, file));
   }
 
   /** Runs the examples' own tests, on simulated clusters. */
-  test(ending: string, ...options: string[]): Promise<string> {
-    const files = SUPPORTED_RELEASES.flatMap(({ commit }) => this.filesOf(commit, ending));
+  test(name: RegExp, ...options: string[]): Promise<string> {
+    const files = SUPPORTED_RELEASES.flatMap(({ commit }) => this.filesOf(commit, name));
     return this.output('node', 'node_modules/mocha/bin/mocha.js', '--timeout=0', '--fail-zero', ...options, ...files);
   }
 }

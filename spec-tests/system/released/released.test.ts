@@ -12,7 +12,7 @@ const VERSIONS = readdirSync(FOLDER).filter((file) => file.endsWith('.json'));
 /** Compiles only if generic code still gets an effect's result with its own type. */
 export const keepsResult = <Result>(stored: StoredResult<Result>): Result => stored;
 
-/** Types whose text says nothing about compatibility. programs.test.ts compiles the released examples with them. */
+/** Types whose text says nothing about compatibility. programs.lab.ts compiles the released examples with them. */
 const COMPILED =
   /^(defineService|Handlers|ServiceClient|Service(Definition|Description) (changes|reads|timers|migrate)|ServiceContext timers|FaultRunOptions (services|workload))\b/;
 

@@ -1,4 +1,3 @@
-// @minutes 2
 // @needs root
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

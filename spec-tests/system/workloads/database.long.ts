@@ -1,4 +1,3 @@
-// @minutes 8
 // @needs root debootstrap systemd-nspawn
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

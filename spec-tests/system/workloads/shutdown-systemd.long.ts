@@ -1,4 +1,3 @@
-// @minutes 6
 // @needs root systemd-nspawn pg_ctlcluster fence_apc telnet corosync-qdevice corosync-qnetd
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';

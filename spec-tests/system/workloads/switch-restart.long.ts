@@ -1,4 +1,3 @@
-// @minutes 2
 // @needs root /usr/lib/ocf/resource.d/heartbeat/anything
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

@@ -1,4 +1,3 @@
-// @minutes 10
 // @needs nginx fence_dummy curl fuser /usr/lib/ocf/resource.d/heartbeat
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

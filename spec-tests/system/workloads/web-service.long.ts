@@ -1,4 +1,3 @@
-// @minutes 8
 // @needs nginx pacemakerd /usr/lib/ocf/resource.d/heartbeat
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';

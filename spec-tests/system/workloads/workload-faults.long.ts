@@ -1,4 +1,3 @@
-// @minutes 30
 // @parts 4
 // @needs root systemd-nspawn pg_ctlcluster fence_apc telnet corosync-qdevice corosync-qnetd
 import { expect } from 'chai';

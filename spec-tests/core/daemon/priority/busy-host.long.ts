@@ -1,4 +1,3 @@
-// @minutes 10
 // @needs root micromamba
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

@@ -90,7 +90,7 @@ function embeddedCluster(): Deployment {
   return embedded(Object.keys(nodes).map((name) => ({ name, ...shared })));
 }
 
-/** The daemons outside of this container. spec-tests/core/daemon/ipc/stream/guarantees.test.ts starts and stops them on request, and checks their logs. */
+/** The daemons outside of this container. spec-tests/core/daemon/ipc/stream/guarantees.lab.ts starts and stops them on request, and checks their logs. */
 function outside(streams: Record<'here' | 'elsewhere', string>): Deployment {
   const ask = async (action: string): Promise<void> => {
     process.stderr.write(`please ${action}\n`);

@@ -1,5 +1,4 @@
-// @busy
-// @minutes 2
+// @cpus 1
 import { expect } from 'chai';
 import { connect } from '../../../../core/features/coordination/client/index.js';
 import { needsReleases } from '../../../system/released/builds.js';

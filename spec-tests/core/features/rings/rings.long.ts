@@ -1,6 +1,5 @@
-// @minutes 9
 // @needs vde_switch wirefilter
-// @busy
+// @cpus 1
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

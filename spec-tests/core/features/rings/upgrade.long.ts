@@ -1,4 +1,3 @@
-// @minutes 8
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

@@ -1,4 +1,4 @@
-// @busy
+// @cpus 1
 import { availableParallelism, freemem } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect } from 'chai';

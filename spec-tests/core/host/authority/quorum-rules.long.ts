@@ -1,4 +1,3 @@
-// @minutes 8
 // @needs corosync-qdevice corosync-qnetd
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

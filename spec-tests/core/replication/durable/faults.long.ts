@@ -1,5 +1,4 @@
-// @minutes 10
-// @busy
+// @cpus 1
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

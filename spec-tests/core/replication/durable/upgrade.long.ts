@@ -1,4 +1,3 @@
-// @minutes 7
 // @parts 2
 // @needs corosync-qdevice corosync-qnetd
 import { needsLab } from '../../../system/interop/lab.js';

@@ -1,5 +1,4 @@
-// @busy
-// @minutes 8
+// @cpus 1
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { Lab, needsLab, type Daemon, type Kind } from '../../../system/interop/lab.js';

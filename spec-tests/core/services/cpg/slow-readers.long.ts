@@ -1,5 +1,4 @@
-// @busy
-// @minutes 9
+// @cpus 1
 import { appendFileSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -53,7 +52,7 @@ async function floodOwnClients(sender: CpgClient, reader: CpgClient, limitBytes:
   expect(lead * data.length).to.be.below(holdBytes + 32 * MIB);
 }
 
-describe('slow readers under a flood', function () {
+describe('slow readers under a flood @alone', function () {
   needsLab(this);
   this.timeout(600_000);
   let lab: SatelliteLab;
@@ -125,7 +124,7 @@ describe('slow readers under a flood', function () {
   }
 
   for (const where of ['ring node', 'satellite']) {
-    it(`keep no sender on a ${where} waiting for a second, whatever the length of its messages @alone`, async () => {
+    it(`keep no sender on a ${where} waiting for a second, whatever the length of its messages`, async () => {
       const limit = `ipc_queue_limit: ${128 * MIB}`;
       const [first, two, three] = await ring('chorale', false, [limit]);
       const one = where === 'satellite' ? lab.satellite(4) : first;
@@ -202,7 +201,7 @@ describe('slow readers under a flood', function () {
   });
 });
 
-describe('a slow reader of an embedded node', function () {
+describe('a slow reader of an embedded node @alone', function () {
   this.timeout(600_000);
 
   it('stays under a flood', async () => {

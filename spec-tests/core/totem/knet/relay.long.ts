@@ -1,5 +1,3 @@
-// @minutes 9
-// @minutes-alone 7
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { openCpg } from '../../../../core/services/cpg/client/index.js';

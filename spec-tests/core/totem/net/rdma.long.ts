@@ -1,6 +1,5 @@
-// @minutes 10
 // @needs qemu-system-x86_64 busybox cpio
-// @busy
+// @cpus 1
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { spawnSync } from '../../../support/commands.js';

@@ -1,4 +1,4 @@
-// @busy
+// @cpus 1
 import { spawnSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
@@ -39,11 +39,11 @@ describe('the addon under sanitizers', () => {
       // That test measures glibc's allocator, which the address sanitizer replaces.
       '--invert',
       '--fgrep=return the memory that an ended worker thread has freed',
-      'spec-tests/core/totem/net/*.test.ts',
-      'spec-tests/core/totem/knet/runs.test.ts',
+      'spec-tests/core/totem/net/*.{test,sim,lab}.ts',
+      'spec-tests/core/totem/knet/runs.lab.ts',
       'spec-tests/core/daemon/log/syslog-sink.test.ts',
       'spec-tests/core/replication/storage/{directory-disk,own-threads}.test.ts',
-      'spec-tests/core/daemon/ipc/libqb/*.test.ts',
+      'spec-tests/core/daemon/ipc/libqb/*.{test,sim,lab}.ts',
     ];
     const { status, text } = run(process.execPath, ['node_modules/mocha/bin/mocha.js', ...words], env);
     expect(status, text.slice(-20_000)).to.equal(0);

@@ -256,7 +256,7 @@ static void versions(void) {
     }
 }
 
-/* The node has the settings of libraries.test.ts. */
+/* The node has the settings of libraries.lab.ts. */
 static void limits(void) {
     SaLimitValueT value;
     SaMsgHandleT msg_handle;

@@ -1,4 +1,4 @@
-/* Holders of a lock on a node that renews leases: see holder.test.ts. The program prints "done", or the first failed step. */
+/* Holders of a lock on a node that renews leases: see holder.lab.ts. The program prints "done", or the first failed step. */
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>

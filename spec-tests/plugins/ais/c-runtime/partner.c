@@ -1,5 +1,5 @@
 /*
- * Works with a program in TypeScript on another node (shared.test.ts): tells it by a queue that it waits for a lock, reads the
+ * Works with a program in TypeScript on another node (shared.lab.ts): tells it by a queue that it waits for a lock, reads the
  * checkpoint once it has that, writes its own word there, and says so on a channel. Ends with the line of what failed, or 0.
  */
 #include <string.h>

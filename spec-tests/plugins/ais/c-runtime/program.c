@@ -1,5 +1,5 @@
 /*
- * Programs that have a hard time: c-runtime.test.ts says with what. Each prints what it sees, a line for each step, and waits for a
+ * Programs that have a hard time: runtime.lab.ts says with what. Each prints what it sees, a line for each step, and waits for a
  * line at its standard input where something has to happen to the daemon.
  */
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* A follower of a checkpoint that it then unlinks, for unlinked.test.ts. */
+/* A follower of a checkpoint that it then unlinks, for unlinked.lab.ts. */
 #include <saCkpt.h>
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-/* Unloads libSaLck while a handle has its thread, and then needs that thread: see holder.test.ts. */
+/* Unloads libSaLck while a handle has its thread, and then needs that thread: see holder.lab.ts. */
 #include <dlfcn.h>
 #include <poll.h>
 #include <stdio.h>

@@ -8,8 +8,8 @@ import Mocha from 'mocha';
 import { flushAndExit } from '../../../../core/platform/process-end.js';
 
 const SUITES: Readonly<Record<string, () => Promise<unknown>>> = {
-  ring: () => import('../../../core/totem/net/verbs-ring.test.js'),
-  transport: () => import('../../../core/totem/net/verbs.test.js'),
+  ring: () => import('../../../core/totem/net/verbs-ring.lab.js'),
+  transport: () => import('../../../core/totem/net/verbs.lab.js'),
 };
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(SUITES);

@@ -27,7 +27,7 @@ export async function execute(unit: Unit, seed: number, interruption: AbortSigna
   const env = {
     ...process.env,
     CHORALE_KEEP_BUILD: 'true',
-    CHORALE_GROUPS: isSimulation ? 'simulation' : undefined,
+    CHORALE_TIERS: isSimulation ? 'sim' : undefined,
     ...(unit.short ?? { CHORALE_LONG_TESTS: 'true', CHORALE_SEED: `${seed}` }),
     CHORALE_PART: unit.part,
     NETLAB: `lt${randomBytes(3).toString('hex')}`,

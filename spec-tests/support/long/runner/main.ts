@@ -5,7 +5,7 @@ import { readRecords, type Entry } from './records.js';
 import { passesOf, printReport, withNotes } from './report.js';
 import { runAll, watchSignals } from './run.js';
 import { oldestFirst, plan } from './schedule.js';
-import { findUnits, shardsOf, type Unit } from './units.js';
+import { findUnits, type Unit } from './units.js';
 
 interface Options {
   readonly list?: boolean;
@@ -22,7 +22,7 @@ const command = new Command('npm run test:long --')
   .argument('[name...]', 'only the units whose name contains one of these')
   .option('--except <name...>', 'leave out the units whose name contains one of these')
   .option('--list', 'print the units, and run nothing')
-  .option('--shard <K/N>', 'only shard K of N', parseShard)
+  .option('--shard <K/N>', 'only every Nth unit, from the Kth on', parseShard)
   .option('--seed <number>', 'repeat the fresh seeds of an earlier run', parseSeed)
   .addOption(
     new Option('--minutes <N>', 'run for so long, the units with the oldest pass first')
@@ -49,7 +49,7 @@ function select(names: readonly string[], { shard, except = [] }: Options): Unit
   const matches = (unit: Unit, texts: readonly string[]): boolean => texts.some((text) => unit.name.includes(text));
   for (const name of [...names, ...except])
     if (!all.some((unit) => matches(unit, [name]))) command.error(`No unit has "${name}" in its name: see --list.`);
-  const units = shard === undefined ? all : shardsOf(all, shard[1])[shard[0] - 1]!;
+  const units = shard === undefined ? all : all.filter((_, at) => at % shard[1] === shard[0] - 1);
   return units.filter((unit) => (names.length === 0 || matches(unit, names)) && !matches(unit, except));
 }
 

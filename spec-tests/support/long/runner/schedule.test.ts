@@ -1,9 +1,20 @@
 import { expect } from 'chai';
 import type { Entry } from './records.js';
 import { oldestFirst, plan, startable, type Job } from './schedule.js';
-import { unitsOf, type Kind } from './units.js';
+import { unitsOf } from './units.js';
 
-const jobsOf = (kind: Kind, count: number): Job[] => plan(unitsOf('a.long.ts', `// @parts ${count}\n// @${kind}`), []);
+const EXAMPLES = {
+  simulation: ['a.sim.long.ts', ''],
+  waiting: ['a.long.ts', ''],
+  busy: ['a.long.ts', '// @cpus 1'],
+  alone: ['a.long.ts', "describe('@alone'"],
+} as const;
+
+function jobsOf(kind: keyof typeof EXAMPLES, count: number): Job[] {
+  const [file, text] = EXAMPLES[kind];
+  return plan(unitsOf(file, `// @parts ${count}\n${text}`), []);
+}
+
 const started = (queue: Job[], running: Job[] = [], cpus = 2): string =>
   startable(queue, running, cpus)
     .map(({ kind }) => kind)
@@ -25,7 +36,7 @@ describe('the schedule of the long tests', () => {
   });
 
   it('runs only simulations beside a unit that reserves all CPUs', () => {
-    const running = plan(unitsOf('r.long.ts', '// @busy\n// @cpus 2'), []);
+    const running = plan(unitsOf('r.long.ts', '// @cpus 2'), []);
     const queue = [...jobsOf('busy', 1), ...jobsOf('waiting', 1), ...jobsOf('simulation', 1)];
     expect(started(queue, running)).to.equal('simulation');
   });

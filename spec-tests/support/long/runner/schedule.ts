@@ -7,7 +7,7 @@ export interface Job extends Unit {
   readonly cpus: number;
 }
 
-const MIN_CPUS: Readonly<Record<Kind, number>> = { simulation: 1, waiting: 0.5, busy: 1, alone: 1 };
+const MIN_CPUS: Readonly<Record<Kind, number>> = { simulation: 1, waiting: 0.5, alone: 1 };
 
 /** The position of the last run that ended without a failure, or -1. On some machines a unit always skips tests, and so never passes. */
 function lastCompletion(records: readonly Entry[], { name }: Unit): number {

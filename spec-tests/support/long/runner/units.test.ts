@@ -1,17 +1,21 @@
-import { readFileSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { expect } from 'chai';
-import { findUnits, minutesOf, shardsOf, unitsOf, unmetNeeds } from './units.js';
+import { TEST_FILE, findUnits, unitsOf, unmetNeeds } from './units.js';
 
 const ROOT = resolve(import.meta.dirname, '../../../..');
-const read = (...path: string[]): string => readFileSync(join(ROOT, ...path), 'utf8');
 
 describe('the selection of tests', () => {
-  it('puts each unit into one of the documented shards, and plans at most 15 minutes for a shard', () => {
-    const units = findUnits(ROOT);
-    const shards = shardsOf(units, Number(/--shard 1\/(\d+)/.exec(read('CONTRIBUTING.md'))![1]));
-    expect(shards.flat()).to.have.members(units);
-    expect(Math.max(...shards.map(minutesOf))).to.be.at.most(15);
+  it('finds the units of the checkout, with their kinds', () => {
+    const kinds = new Map(findUnits(ROOT).map(({ name, kind }) => [name, kind]));
+    expect(kinds.get('spec-tests/plugins/ais/init-rows.sim.long.ts')).to.equal('simulation');
+    expect(kinds.get('spec-tests/system/install/package.long.ts')).to.equal('waiting');
+  });
+
+  it('runs a whole file alone for the title of a top-level suite, and otherwise only the marked tests', () => {
+    const kindsOf = (text: string): string[] => unitsOf('a.long.ts', text).map(({ kind }) => kind);
+    expect(kindsOf("describe('a @alone', () => {")).to.deep.equal(['alone']);
+    expect(kindsOf("describe('a', () => {\n  it('b @alone'")).to.deep.equal(['waiting', 'alone']);
   });
 
   it('takes long suites and seeded files, and no others', () => {
@@ -28,10 +32,10 @@ describe('the selection of tests', () => {
   });
 
   it('leaves a quick test in the folder of each subsystem', () => {
-    const files = readdirSync(join(ROOT, 'spec-tests'), { recursive: true, encoding: 'utf8' }).filter((file) =>
-      /^[^.]+\.test\.ts$/.test(file),
+    const files = readdirSync(join(ROOT, 'spec-tests'), { recursive: true, encoding: 'utf8' }).filter(
+      (file) => TEST_FILE.test(file) && !/(^|\/)\.|\.long\.ts$/.test(file),
     );
-    const quick = files.filter((file) => !/^\/\/ @(slow|simulation)$/m.test(read('spec-tests', file)));
+    const quick = files.filter((file) => file.endsWith('.test.ts'));
     const foldersOf = (paths: string[]): string[] => [
       ...new Set(paths.map((path) => dirname(path).split('/', 2).join('/'))),
     ];

@@ -13,7 +13,7 @@ import type { ServiceLife, ServiceUsers, SimService } from './service-load.js';
 
 /**
  * The SA Forum services. Each node runs one client with a library handle of each. They serve in every partition, because a plan may end
- * without a majority. spec-tests/plugins/ais/quorum-seeds.test.ts searches the default.
+ * without a majority. spec-tests/plugins/ais/quorum-seeds.sim.ts searches the default.
  */
 export const aisService: SimService = {
   name: 'ais',

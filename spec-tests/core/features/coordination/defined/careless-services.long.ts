@@ -1,4 +1,3 @@
-// @minutes 6
 // @needs root cc
 import { rejects } from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';

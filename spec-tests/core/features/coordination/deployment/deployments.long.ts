@@ -1,5 +1,4 @@
-// @busy
-// @minutes 8
+// @cpus 1
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,3 @@
-// @minutes 1
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { eventually } from '../../../../../support/wait.js';

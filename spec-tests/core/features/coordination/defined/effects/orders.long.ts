@@ -1,5 +1,4 @@
-// @busy
-// @minutes 2
+// @cpus 1
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,5 +1,4 @@
-// @busy
-// @minutes 3
+// @cpus 1
 // @needs root psql unshare /usr/lib/postgresql
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

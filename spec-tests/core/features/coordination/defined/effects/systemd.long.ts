@@ -1,4 +1,3 @@
-// @minutes 3
 // @needs root systemd-nspawn corosync-qdevice corosync-qnetd
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,0 @@
-// @simulation
-// @minutes 1
-import { keylessServices } from './keyless-services.js';
-
-describe('AMF and deployed services on a ring without a key', function () {
-  keylessServices.call(this, 'long');
-});

@@ -1,6 +1,0 @@
-// @slow
-import { amfFailover } from './amf-failover.js';
-
-describe('AMF on three hosts', function () {
-  amfFailover.call(this, false);
-});

@@ -1,0 +1,36 @@
+// @parts 2
+import { expect } from 'chai';
+import { LONG } from '../../support/effort.js';
+import { listsAffectedBy, mutationLists } from '../../support/mutations/lists.js';
+import { mutationsIn, nameOf } from '../../support/mutations/mutation.js';
+import { Control, searchAll } from '../../support/mutations/search.js';
+
+/** Seeds tried for a mutation that its own seed does not show any more. */
+const MAX_SEEDS = 60;
+
+/** CI has time for the first mutation of every sixth list. */
+const SAMPLE_EVERY = 6;
+
+/** `npm run verify` asks for all mutations of a changed source or list. */
+const CHANGED = process.env['CHORALE_MUTATED_FILE'];
+
+describe('the checker', function () {
+  this.timeout(1_500_000);
+  const control = new Control();
+  after(() => control.stop());
+
+  const all = mutationLists();
+  const lists = CHANGED ? listsAffectedBy(CHANGED, all) : all.filter((_, at) => LONG || at % SAMPLE_EVERY === 0);
+  for (const list of lists) {
+    it(`finds the mutations of ${list}`, async () => {
+      const wanted = (await mutationsIn(list)).filter(({ file, index }) =>
+        CHANGED ? CHANGED === file || CHANGED === list : LONG || index === 0,
+      );
+      const verdicts = await searchAll(wanted, { most: MAX_SEEDS, control });
+      for (const { mutation, caught, runs } of verdicts)
+        if (caught !== undefined && runs > 1) console.log(`${nameOf(mutation)}: change its seed to ${caught.seed}`);
+      const survivors = verdicts.filter(({ caught }) => caught === undefined).map(({ mutation }) => nameOf(mutation));
+      expect(survivors).to.deep.equal([]);
+    });
+  }
+});

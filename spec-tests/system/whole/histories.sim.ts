@@ -1,0 +1,31 @@
+import { expect } from 'chai';
+import { parseHistory } from '../../plugins/fence/search/history.js';
+import { replay } from '../../plugins/fence/search/play.js';
+
+/** Histories in which the search has found a violation. */
+const HISTORIES = {
+  'a node with a fabric device is briefly silent while it starts an application':
+    'majority 3 fabric amf 20 6853 leases whole file=init alone: reload 2 117, add 2 182, cut 1 648, heal 1 1500',
+  'a node that was given up returns with a snapshot of a ring that has the number and the time of the other half':
+    'no_provider 2 none amf 5000 6636 whole file=openais: stop 1 86, split 1 301',
+  'a node names a holder of resources from its disk, which has joined by the time that the message arrives':
+    'majority 3 none amf 20 163 whole file=pcs: push 1 2, deploy 3 451, stop 3 152, push 3 281, start 3 4, add 1 59, deploy 3 40, ' +
+    'cut 1 45, heal 1 1183, push 1 243, stop 2 12, push 3 10000, cut 3 1753, start 2 10000, stop 1 10000, push 1 4, kill 2 10000, ' +
+    'remove 1 694, heal 3 56, hang 3 23, loss 2 14793, loss 2 238, start 1 6, kill 1 1129, deploy 3 346, cut 3 1343',
+  'a victim boots and votes while the agent that switched it off still runs':
+    'cman_pair 2 reboot rgmanager 5000 146 whole file=cman: hang 1 13661, start 1 2457, split 2 592, stop 2 20000',
+  'programs start on new nodes without a nodelist, each of which forms a ring of its own first':
+    'no_provider 2 none amf 20 1 whole file=openais alone: reload 1 5',
+  'an emptied host without a nodelist forms a ring of its own before it joins':
+    'no_provider 2 none amf 20 1 whole file=openais alone: stop 1 3000, kill 2 5, start 1 settle, start 2 5000',
+  'the restart of a service with effects ends while its node stops':
+    'no_provider 2 none amf 5000 4272 whole file=openais: deploy 2 223, stop 1 5, stop 2 6000',
+};
+
+describe('the whole product keeps its promises', () => {
+  for (const [situation, history] of Object.entries(HISTORIES)) {
+    it(`when ${situation}`, async () => {
+      expect((await replay(parseHistory(history))).violation).to.equal(undefined);
+    });
+  }
+});
