@@ -1,12 +1,12 @@
-/** `npm run test:long` runs. */
+/** `npm run search -- long` runs. */
 export const LONG = process.env['CHORALE_LONG_TESTS'] === 'true';
 
-/** `npm run test:slices` runs: a long suite then runs only a short part of its cases. */
+/** CI's slice of the long suites runs (long/slices.mocharc.cjs): a long suite then runs only a short part of its cases. */
 export const SLICE = process.env['CHORALE_SLICE'] === 'true';
 
 const FRESH_SEED = process.env['CHORALE_SEED'];
 
-/** The source of every random choice in the tests. It is constant unless CHORALE_SEED sets it, as `npm run test:long` does. */
+/** The source of every random choice in the tests. It is constant unless CHORALE_SEED sets it, as `npm run search -- long` does. */
 export const RUN_SEED = Number(FRESH_SEED ?? 1000);
 
 const SHARE = 16;

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** After this time a wait fails and names its condition. */
-export const PATIENCE_MS = Number(process.env['CHORALE_LAB_PATIENCE'] ?? 60_000);
+export const PATIENCE_MS = 60_000;
 
 /** Polls until `holds` returns a value. For conditions without an event. */
 export async function eventually<T>(

@@ -8,8 +8,6 @@ import { FakeNode, seededRandom, type Random } from '../../support/ring-fake.js'
 import { capturedServiceMessages, wholeCaptures, type CapturedMessage } from './captured-messages.js';
 import { ServiceNode } from './service-node.js';
 
-const SEED = Number(process.env['SEED'] ?? RUN_SEED);
-
 /** One captured message of each kind. */
 function samples(): CapturedMessage[] {
   const found = new Map<number, CapturedMessage>();
@@ -89,8 +87,8 @@ describe('services: hostile input', () => {
     }
   });
 
-  it(`survives random messages and requests (seed ${SEED})`, () => {
-    const random = seededRandom(SEED);
+  it(`survives random messages and requests (seed ${RUN_SEED})`, () => {
+    const random = seededRandom(RUN_SEED);
     const messages = samples();
     const requests = [0, 1, 2, 3, 5].flatMap((service) => {
       const files = [

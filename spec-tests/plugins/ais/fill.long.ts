@@ -7,7 +7,7 @@ import { FILLERS, fill } from '../ais/fillers.js';
 import { TestCluster } from '../../core/cli/processes.js';
 
 /** The default of a large machine. With less, the services' share of it is their limit. */
-const HEAP_MIB = Number(process.env['FILL_HEAP_MIB'] ?? 4096);
+const HEAP_MIB = 4096;
 
 /** The default `max_bytes`, the overhead of the smallest item, and enough containers for that many. */
 const SERVICES = [

@@ -5,7 +5,7 @@ import { searchAll, type Verdict } from './search.js';
 
 const MAX_SEEDS = 200;
 
-const command = new Command('npm run mutations --')
+const command = new Command('npm run search -- mutations')
   .description('Puts one deliberate bug at a time into the product, and searches for a seed that shows it.')
   .argument(
     '[name...]',

@@ -67,7 +67,7 @@ async function test(): Promise<void> {
   console.log('');
   const left = names.filter((name) => (outcomes.get(name)?.result ?? 'UNFINISHED') === 'UNFINISHED');
   if (left.length > 0) printLeft(left, count('FAILED') > 0);
-  if (long.length > 0) console.log(`The long suites of this change: npm run test:long -- ${long.join(' ')}`);
+  if (long.length > 0) console.log(`The long suites of this change: npm run search -- long ${long.join(' ')}`);
   for (const [name, outcome] of outcomes)
     if (outcome.result !== 'passed' && !left.includes(name))
       console.log(withNotes(`${outcome.result} ${name}`, outcome));

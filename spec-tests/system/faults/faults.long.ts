@@ -12,7 +12,6 @@ import { modesFor, type Mode } from './modes.js';
 import { Run } from './run.js';
 import { Schedule, type Fault } from './schedule.js';
 
-const SEED = Number(process.env['FAULTS_SEED'] ?? RUN_SEED);
 const ROUNDS = Number(process.env['FAULTS_ROUNDS'] ?? (SLICE ? 1 : 5));
 const NODES = Number(process.env['FAULTS_NODES'] ?? 3);
 const MODES = (process.env['FAULTS_MODES'] ?? `timeouts,leases${SLICE ? '' : ',defaults'}`).split(',');
@@ -28,7 +27,7 @@ const LASTING_EVERY = 5;
 const MAX_MAP_KEYS = 1500;
 
 function commandFor(modes: readonly string[]): string {
-  const variables = `FAULTS_SEED=${SEED} FAULTS_ROUNDS=${ROUNDS} FAULTS_NODES=${NODES} FAULTS_MODES=${modes.join()}`;
+  const variables = `CHORALE_SEED=${RUN_SEED} FAULTS_ROUNDS=${ROUNDS} FAULTS_NODES=${NODES} FAULTS_MODES=${modes.join()}`;
   return `${variables} npx mocha --no-parallel spec-tests/system/faults/faults.long.ts`;
 }
 
@@ -63,7 +62,7 @@ async function playRounds(run: Run, cluster: FaultyCluster, random: Random, { ro
  * Real daemons under faults that a seed draws. A client on each ring node and satellite records what it sees, and the checks
  * (faults/checks.ts) compare that with what the manual promises. A seed repeats the faults, but not their exact timing.
  *
- * FAULTS_SEED is new each time by default; FAULTS_ROUNDS, FAULTS_NODES and FAULTS_MODES (faults/modes.ts) set the size of the run.
+ * FAULTS_ROUNDS, FAULTS_NODES and FAULTS_MODES (faults/modes.ts) set the size of the run.
  * With CHORALE_LAB_LOGS each mode keeps its logs and history in a directory there.
  */
 describe('a cluster under faults', function () {
@@ -77,7 +76,7 @@ describe('a cluster under faults', function () {
       let history: History;
       let steps: readonly string[];
       before(async () => {
-        const random = new Random(SEED).split(name);
+        const random = new Random(RUN_SEED).split(name);
         const cluster = new FaultyCluster({
           nodes: NODES,
           ...mode.settings,

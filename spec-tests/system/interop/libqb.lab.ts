@@ -208,8 +208,8 @@ describe("Corosync's client libraries and choraled", function () {
   }
 
   it('that join, send and die at random points, 50 at a time @alone', async () => {
-    const seconds = Number(process.env['LIBQB_CHURN_SECONDS'] ?? 8);
-    const seed = Number(process.env['LIBQB_SEED'] ?? RUN_SEED);
+    const seconds = 8;
+    const seed = RUN_SEED;
     await start('sched_rr: yes');
     run('libqb-client churn 2 1');
     await nobodyLeft();
@@ -235,8 +235,8 @@ describe("Corosync's client libraries and choraled", function () {
       expect(residentKb() - memory, 'kB of memory grown').to.be.lessThan(100_000);
       expect(run('corosync-cpgtool')).to.not.match(/churn/);
     } catch (error) {
-      throw new Error(`LIBQB_SEED=${seed}: ${(error as Error).message}`, { cause: error });
+      throw new Error(`CHORALE_SEED=${seed}: ${(error as Error).message}`, { cause: error });
     }
     console.log(`      seed ${seed}: ${said} in ${seconds} s; slowest of ${pings} pings ${slowest} us`);
-  }).timeout(120_000 + 1000 * Number(process.env['LIBQB_CHURN_SECONDS'] ?? 8));
+  }).timeout(128_000);
 });

@@ -20,7 +20,7 @@ function sim(...args: string[]): Promise<{ code: number; out: string; err: strin
   });
 }
 
-describe('sim: npm run sim', function () {
+describe('sim: npm run search -- sim', function () {
   this.timeout(180_000);
   let folder: string;
   beforeEach(() => {
@@ -68,8 +68,8 @@ describe('sim: npm run sim', function () {
     const { code, out } = await sim('--plan', file, '--shrink', small);
     expect(code).to.equal(1);
     expect(out).to.contain('2.2 stability');
-    expect(out).to.contain(`again: npm run sim -- --plan ${file}`);
-    expect(out).to.contain(`again: npm run sim -- --plan ${small}`);
+    expect(out).to.contain(`again: npm run search -- sim --plan ${file}`);
+    expect(out).to.contain(`again: npm run search -- sim --plan ${small}`);
     expect(readPlan(readFileSync(small, 'utf8')).nodes.length).to.be.at.most(generatePlan(10).nodes.length);
     const again = await sim('--plan', small, '--log');
     expect(again.code).to.equal(1);

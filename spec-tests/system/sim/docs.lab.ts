@@ -40,7 +40,7 @@ describe('spec-tests/support/sim/README.md', function () {
   });
 
   it('names only options that the command has', async () => {
-    const options = [...TEXT.matchAll(/^npm run sim --(.*?)(?:#|$)/gm)].flatMap(([, line]) =>
+    const options = [...TEXT.matchAll(/^npm run search -- sim (.*?)(?:#|$)/gm)].flatMap(([, line]) =>
       line!.match(/--[a-z-]+/g)!,
     );
     expect(new Set(options).size).to.be.above(6);

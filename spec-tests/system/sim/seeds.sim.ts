@@ -23,7 +23,7 @@ describe('sim: seeds', function () {
       await hunt({ from, seeds: count, jobs: 2, isOver: () => false, onReport: (report) => reports.push(report) });
       expect(reports).to.have.length(count);
       const broken = reports.filter(({ violations }) => violations.length > 0);
-      const told = broken.map(({ seed, violations }) => `npm run sim -- --seed ${seed}: ${violations[0]!.text}`);
+      const told = broken.map(({ seed, violations }) => `npm run search -- sim --seed ${seed}: ${violations[0]!.text}`);
       expect(told).to.deep.equal([]);
     });
   }

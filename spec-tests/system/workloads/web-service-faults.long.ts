@@ -8,7 +8,6 @@ import { HOSTS, killNginx } from './web-service/site.js';
 import { SERVICE_NETWORK, WatchedSite } from './web-service/watched-site.js';
 import { RUN_SEED } from '../../support/effort.js';
 
-const SEED = Number(process.env['FAULTS_SEED'] ?? RUN_SEED);
 const ROUNDS = Number(process.env['FAULTS_ROUNDS'] ?? 50);
 
 interface Fault {
@@ -80,7 +79,7 @@ function* combinations(random: Random): Generator<readonly [fault: string, targe
   }
 }
 
-describe(`a floating address and Debian's nginx under faults, with FAULTS_SEED=${SEED}`, function () {
+describe(`a floating address and Debian's nginx under faults, with CHORALE_SEED=${RUN_SEED}`, function () {
   this.timeout(400_000);
   needsLab(this);
   let site: WatchedSite | undefined;
@@ -91,11 +90,11 @@ describe(`a floating address and Debian's nginx under faults, with FAULTS_SEED=$
   }
   after(close);
 
-  const order = combinations(new Random(SEED, 'order'));
+  const order = combinations(new Random(RUN_SEED, 'order'));
   for (let round = 1; round <= ROUNDS; round++) {
     const [fault, target] = order.next().value;
     it(`run exactly once after round ${round}: ${fault} ${target}`, async () => {
-      const random = new Random(SEED, `round ${round}`);
+      const random = new Random(RUN_SEED, `round ${round}`);
       const isNew = site === undefined;
       const current = (site ??= new WatchedSite());
       try {

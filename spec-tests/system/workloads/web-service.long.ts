@@ -5,7 +5,7 @@ import { eventually } from '../../support/wait.js';
 import { ChoraleManager, PacemakerManager, type Manager } from './web-service/managers.js';
 import { HOSTS, Site, killNginx, type Outage } from './web-service/site.js';
 
-const ROUNDS = Number(process.env['WEB_ROUNDS'] ?? 3);
+const ROUNDS = 3;
 const MANAGERS = { Chorale: ChoraleManager, Pacemaker: PacemakerManager };
 
 type Outages = Record<'killedNginx' | 'relocation' | 'killedDaemon' | 'vanishedHost', Outage>;

@@ -25,7 +25,7 @@ const LENGTHS = [0, 1, 7, 8, 16, 24, 40, 136, 144, 152, 264, 272, 280, 296, 552,
 const NUMBERS = [0, 1, 2, 3, 4, 8, 127, 128, 129, 255, 256, 0x7fffffff, 0x80000000, 0xffffffff];
 
 describe('requests of any content to every service', () => {
-  const seed = Number(process.env['FUZZ_SEED'] ?? RUN_SEED);
+  const seed = RUN_SEED;
   let directory: string;
   let path: string;
   let daemon: Daemon;

@@ -16,7 +16,7 @@ import { eventually } from '../../../support/wait.js';
 const BASELINE = PREVIOUS_RELEASE.commit;
 const NODES = [1, 2, 3];
 const BUSY_LOOPS = 8;
-const MAX_ROUNDS = Number(process.env['BUSY_HOST_ROUNDS'] ?? 5);
+const MAX_ROUNDS = 5;
 const LARGE_HEAP = [
   '--max-old-space-size=1500',
   '--import',

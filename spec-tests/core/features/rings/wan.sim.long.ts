@@ -5,7 +5,7 @@ import { RUN_SEED } from '../../../support/effort.js';
 
 /** The runs of each kind of loss add up to an hour. */
 const SEEDS = [1, 2, 3, RUN_SEED];
-const MINUTES = Number(process.env['WAN_MINUTES'] ?? 15);
+const MINUTES = 15;
 
 describe('four simulated sites 50 ms apart', function () {
   this.timeout(0);

@@ -18,8 +18,8 @@ import { checkWideGroups } from '../rings/wide/checker.js';
 import { Member } from '../rings/wide/member.js';
 import { freshSeeds, range } from '../../../support/effort.js';
 
-const SEEDS = Number(process.env['RINGS_SEEDS'] ?? 200);
-const ROUNDS = Number(process.env['RINGS_ROUNDS'] ?? 12);
+const SEEDS = 200;
+const ROUNDS = 12;
 
 describe('several rings in the simulator', function () {
   this.timeout(1_800_000);

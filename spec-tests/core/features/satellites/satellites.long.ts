@@ -13,9 +13,10 @@ import { eventually } from '../../../support/wait.js';
 const SATELLITE_BYTES = 90e6;
 /** What a processor starts in a minute or two. */
 const ON_A_PROCESSOR = 25;
-const COUNT = Number(
-  process.env['SATELLITES'] ??
-    Math.min(SLICE ? 6 : 200, ON_A_PROCESSOR * availableParallelism(), Math.floor((0.8 * freemem()) / SATELLITE_BYTES)),
+const COUNT = Math.min(
+  SLICE ? 6 : 200,
+  ON_A_PROCESSOR * availableParallelism(),
+  Math.floor((0.8 * freemem()) / SATELLITE_BYTES),
 );
 /** Those on one host have one address, from which ten a second are let in. */
 const ON_A_HOST = 10;
@@ -86,7 +87,7 @@ class Program {
   }
 }
 
-/** SATELLITES says how many; if it is not given, as many as the machine bears, up to 200. */
+/** As many satellites as the machine bears, up to 200. */
 describe(`${COUNT} satellites with a daemon each, around two Chorale nodes and one of Corosync's`, function () {
   needsLab(this);
 

@@ -15,11 +15,10 @@ import { Schedule, type Episode } from '../../../system/faults/schedule.js';
 import { now } from '../../../system/faults/writing.js';
 import { RUN_SEED } from '../../../support/effort.js';
 
-const SEED = Number(process.env['FAULTS_SEED'] ?? RUN_SEED);
 const ROUNDS = Number(process.env['FAULTS_ROUNDS'] ?? 8);
 const NODES = Number(process.env['FAULTS_NODES'] ?? 3);
 const MODES = (process.env['FAULTS_MODES'] ?? 'timeouts,leases').split(',');
-const COMMAND = `FAULTS_SEED=${SEED} FAULTS_ROUNDS=${ROUNDS} FAULTS_NODES=${NODES} FAULTS_MODES=${MODES.join()} npx mocha spec-tests/core/replication/durable/faults.long.ts`;
+const COMMAND = `CHORALE_SEED=${RUN_SEED} FAULTS_ROUNDS=${ROUNDS} FAULTS_NODES=${NODES} FAULTS_MODES=${MODES.join()} npx mocha spec-tests/core/replication/durable/faults.long.ts`;
 const RECOVERY_MS = 180_000;
 
 /** The rounds take turns: any faults; all nodes killed at once; a lost state directory; a kill on the majority's side of a partition. */
@@ -111,7 +110,7 @@ describe('durable state under faults', function () {
         const logs = process.env['CHORALE_LAB_LOGS'] && join(process.env['CHORALE_LAB_LOGS'], name);
         if (logs) mkdirSync(logs, { recursive: true });
         try {
-          history = await play(cluster, run, new Random(SEED).split(name), mode);
+          history = await play(cluster, run, new Random(RUN_SEED).split(name), mode);
           if (logs) writeFileSync(join(logs, 'history.json'), JSON.stringify({ ...history, steps }));
         } finally {
           await cluster.close(logs);

@@ -9,7 +9,7 @@ import { eventually } from '../../../support/wait.js';
 
 const LEASES = 'host_timeout: 500';
 const RELAY = { ...PCS, totem: [LEASES, 'relay: yes'], token: 'default', system: [] } as const;
-const FAULT_MS = Number(process.env['RELAY_SECONDS'] ?? 40) * 1000;
+const FAULT_MS = 40_000;
 const WRITE_PAUSE_MS = 20;
 
 /** Each of `hosts` drops the packets of all `sources`, for `ms`. */

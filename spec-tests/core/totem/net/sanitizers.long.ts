@@ -10,7 +10,7 @@ import { builtFrom, contentsOf } from '../../../support/build-cache.js';
 const CHECKOUT = fileURLToPath(new URL('../../../../', import.meta.url));
 const OTHER_ADDON = join(CHECKOUT, 'spec-tests/support/other-addon.cjs');
 const STRAY_WRITES = join(CHECKOUT, 'spec-tests/core/daemon/ipc/libqb/stray-writes.ts');
-const SEED = process.env['LIBQB_SEED'] ?? `${RUN_SEED}`;
+const SEED = `${RUN_SEED}`;
 
 /**
  * The suites that use the addon, with one that watches its memory (address and undefined-behaviour sanitizers), and stray writes into
@@ -55,7 +55,7 @@ describe('the addon under sanitizers', () => {
   for (const writer of ['client', 'daemon']) {
     it(`survives a ${writer} that writes to every word of the memory it shares`, () => {
       const { status, text } = run(process.execPath, ['--import=tsx', STRAY_WRITES, writer, SEED], env);
-      expect(status, `LIBQB_SEED=${SEED}: ${text.slice(-20_000)}`).to.equal(0);
+      expect(status, `CHORALE_SEED=${SEED}: ${text.slice(-20_000)}`).to.equal(0);
       expect(text)
         .to.match(/^\{"words":\d{5}/m)
         .and.not.match(/Sanitizer|runtime error/);

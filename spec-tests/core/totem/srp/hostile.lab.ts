@@ -7,7 +7,7 @@ import { capturedCorpus, Mutator } from './mutate.js';
 import { Random } from './random.js';
 
 /** In all, over the four phases and both places of a node on its ring. */
-const FRAMES = Number(process.env['CHORALE_HOSTILE_FRAMES'] ?? times(1_000_000));
+const FRAMES = times(1_000_000);
 const seed = RUN_SEED;
 
 const DROPS = [

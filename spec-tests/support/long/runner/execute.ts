@@ -65,6 +65,6 @@ export async function execute(unit: Unit, seed: number, interruption: AbortSigna
 }
 
 function commandOf({ name, file, short }: Unit, seed: number): string {
-  if (short === undefined) return `npm run test:long -- --seed ${seed} ${name}`;
+  if (short === undefined) return `npm run search -- long --seed ${seed} ${name}`;
   return [...Object.entries(short).map((pair) => pair.join('=')), 'npx mocha', file ?? ''].join(' ').trim();
 }

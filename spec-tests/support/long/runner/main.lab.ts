@@ -21,7 +21,7 @@ const RUNNER = ['--import', join(CHECKOUT, 'spec-tests/support/sources.mjs'), jo
 const PRELUDE = `const fs = require('fs'), { execSync } = require('child_process');
 const note = (...words) => fs.appendFileSync('notes', words.join(' ') + '\\n');`;
 
-describe('npm run test:long', function () {
+describe('npm run search -- long', function () {
   // One unit runs at the lowest priority.
   this.timeout(600_000);
   let cwd: string;

@@ -17,7 +17,7 @@ interface Options {
   readonly minutes?: number;
 }
 
-const command = new Command('npm run test:long --')
+const command = new Command('npm run search -- long')
   .description('Runs every long suite, every seeded file at full size, and every mutation.')
   .argument('[name...]', 'only the units whose name contains one of these')
   .option('--except <name...>', 'leave out the units whose name contains one of these')
@@ -96,6 +96,6 @@ function summarize(results: readonly Entry[]): void {
   const left = results.filter(({ result }) => result !== 'passed');
   for (const entry of left)
     if (entry.result !== 'queued') console.log(withNotes(`${entry.result} ${entry.unit}`, entry));
-  if (left.length > 0) console.log(`To continue: npm run test:long -- --resume --seed ${seed}`);
+  if (left.length > 0) console.log(`To continue: npm run search -- long --resume --seed ${seed}`);
   if (left.some(({ result }) => result === 'FAILED')) process.exitCode ??= 1;
 }

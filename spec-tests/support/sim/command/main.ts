@@ -39,13 +39,13 @@ interface Options {
 /** Options that apply only to a range of seeds. */
 const OF_MANY = ['seeds', 'from', 'minutes', 'jobs'];
 
-// A closed pipe (npm run sim -- --log ... | head) is not an error.
+// A closed pipe (npm run search -- sim --log ... | head) is not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit();
   throw error;
 });
 
-await new Command('sim')
+await new Command('npm run search -- sim')
   .description('Runs simulated clusters under faults and checks each against extended virtual synchrony.')
   .option('--seeds <n>', `run this many seeds (${DEFAULT_SEEDS} if no time is given either)`, atLeastOne)
   .option('--from <seed>', 'the first of them', wholeNumber, 1)
@@ -206,7 +206,7 @@ function kindsOf(failed: readonly SeedReport[]): string {
 }
 
 function command(options: string): string {
-  return `npm run sim -- ${options}`;
+  return `npm run search -- sim ${options}`;
 }
 
 function wholeNumber(text: string): number {

@@ -18,7 +18,7 @@ export const mutations: readonly Mutation[] = [
     property: [Property.DURABLE, Property.DELAY],
     seed: 1,
     file: 'core/features/management/engine/index.ts',
-    find: '        ...node,\n',
+    find: '...node }',
     replace: `...node, services: () => node.services().filter(({ durability }) => {
   // The removed node's own stop would still wait for the catch-up.
   if (durability) durability.checkDeparture = () => ({});
@@ -27,7 +27,7 @@ export const mutations: readonly Mutation[] = [
   ask: (_departure, done) => clock.timer(() => done([])).start(0),
   drain: (_node, _kind, { done }) => (clock.timer(() => done()).start(0), () => undefined),
   resume: () => undefined,
-}),`,
+}) }`,
   },
   {
     breaks: 'a drain waits until the others count',

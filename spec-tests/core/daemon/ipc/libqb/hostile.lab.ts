@@ -211,8 +211,8 @@ describe("libqb's server and clients that break its protocol", () => {
   });
 
   it('clients that connect, ask and end at random points leave nothing (seed in the title of a failure)', async () => {
-    const seed = Number(process.env['LIBQB_SEED'] ?? RUN_SEED);
-    const seconds = Number(process.env['LIBQB_CHURN_SECONDS'] ?? 3);
+    const seed = RUN_SEED;
+    const seconds = 3;
     let state = seed;
     const random = (below: number): number => (state = (state * 48271 + 11) % 0x7fffffff) % below;
     const before = descriptors();
@@ -238,7 +238,7 @@ describe("libqb's server and clients that break its protocol", () => {
       expect(directories().length).to.equal(2);
       expect(descriptors()).to.be.at.most(before);
     } catch (error) {
-      throw new Error(`LIBQB_SEED=${seed}: ${(error as Error).message}`, { cause: error });
+      throw new Error(`CHORALE_SEED=${seed}: ${(error as Error).message}`, { cause: error });
     }
-  }).timeout(20_000 + 1000 * Number(process.env['LIBQB_CHURN_SECONDS'] ?? 3));
+  }).timeout(23_000);
 });

@@ -5,9 +5,9 @@ import { RUN_SEED } from '../../../../support/effort.js';
 import { programFile } from '../../../../support/program-file.js';
 
 const PROGRAM = fileURLToPath(new URL('stray-writes.ts', import.meta.url));
-const seed = Number(process.env['LIBQB_SEED'] ?? RUN_SEED);
+const seed = RUN_SEED;
 
-/** The long tests write to every word: `npm run test:long`. */
+/** The long tests write to every word: `npm run search -- long`. */
 describe('stray writes into the memory that a client and the daemon share', () => {
   for (const [writer, other] of [
     ['client', 'daemon'],
@@ -19,7 +19,7 @@ describe('stray writes into the memory that a client and the daemon share', () =
         [...programFile(PROGRAM), writer, `${seed}`, '1000'],
         { encoding: 'utf8', timeout: 120_000 },
       );
-      expect(stdout, `LIBQB_SEED=${seed}: ended by ${signal}: ${stderr}`).to.match(/^\{"words":\d{2}/);
+      expect(stdout, `CHORALE_SEED=${seed}: ended by ${signal}: ${stderr}`).to.match(/^\{"words":\d{2}/);
     });
   }
 });

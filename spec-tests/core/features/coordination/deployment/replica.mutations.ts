@@ -17,7 +17,7 @@ export const mutations: readonly Mutation[] = [
     property: 'replica: an unloaded engine',
     seed: 9,
     file: 'core/host/loading/plugin-instance.ts',
-    find: "if (typeof end === 'function') user.onEnd(end);",
+    find: 'if (end !== undefined) user.onEnd(end);',
     replace: '',
   },
 ];
