@@ -23,6 +23,6 @@ describe('npm run search', () => {
   });
 
   it('selects long tests by any other name', () => {
-    expect(search(0, 'install/package.long', '--list')).to.equal('spec-tests/system/install/package.long.ts\n');
+    expect(search(0, 'net/sanitizers', '--list')).to.equal('spec-tests/core/totem/net/sanitizers.long.ts\n');
   });
 });

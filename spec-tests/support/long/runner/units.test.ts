@@ -9,7 +9,7 @@ describe('the selection of tests', () => {
   it('finds the units of the checkout, with their kinds', () => {
     const kinds = new Map(findUnits(ROOT).map(({ name, kind }) => [name, kind]));
     expect(kinds.get('spec-tests/plugins/ais/init-rows.sim.long.ts')).to.equal('simulation');
-    expect(kinds.get('spec-tests/system/install/package.long.ts')).to.equal('waiting');
+    expect(kinds.get('spec-tests/core/totem/net/sanitizers.long.ts')).to.equal('waiting');
   });
 
   it('runs a whole file alone for the title of a top-level suite, and otherwise only the marked tests', () => {
