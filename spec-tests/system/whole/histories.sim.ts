@@ -20,6 +20,8 @@ const HISTORIES = {
     'no_provider 2 none amf 20 1 whole file=openais alone: stop 1 3000, kill 2 5, start 1 settle, start 2 5000',
   'the restart of a service with effects ends while its node stops':
     'no_provider 2 none amf 5000 4272 whole file=openais: deploy 2 223, stop 1 5, stop 2 6000',
+  'a fence device fails between the "off" and the "on" of a reboot':
+    'two_node 2 reboot amf 20 8643 whole file=pcs: push 1 1310, fence 1 2755, break 1 10000',
 };
 
 describe('the whole product keeps its promises', () => {

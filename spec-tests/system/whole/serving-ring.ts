@@ -54,6 +54,10 @@ export class ServingRing {
 
   private hasFenced(host: Host): boolean {
     const peer = this.world.hosts.find((other) => other !== host)!;
-    return peer.switchedOff?.daemon === host.daemon && !this.outvoted.has(host.daemon!);
+    const { switchedOff } = peer;
+    const daemon = host.daemon!;
+    if (switchedOff?.daemon !== daemon || this.outvoted.has(daemon)) return false;
+    // An agent that has failed does not say whether the power is off, so only the device or the operator can tell.
+    return !switchedOff.hasFailed || daemon.stateOf(peer.id) === 'fenced' || this.world.fenceDevice.works(host, peer);
   }
 }
