@@ -366,6 +366,8 @@ export class DefinedEngine extends SessionEngine {
     if (!logRulesOf(this.generation).keepsExecutor && header.pieces.length + dueEffects.size === 0)
       delete header.author;
     this.agreement.beginEpoch(activation);
+    // The executor of that epoch has given this node's runs to others.
+    if (!activation.participants.has(this.nodeId)) this.effectRuns.member.suspend();
     this.restart();
   }
 
@@ -388,7 +390,7 @@ export class DefinedEngine extends SessionEngine {
     super.availabilityChanged();
     if (this.availability.state === 'unavailable') {
       this.executor.dropSubmissions();
-      this.effectRuns.member.suspend();
+      this.effectRuns.suspendIfUnavailable();
     }
     if (this.availability.state === 'serving') this.agreement.beganServing();
     this.proceed();

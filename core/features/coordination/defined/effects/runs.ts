@@ -94,6 +94,17 @@ export class EffectRuns {
     this.member.reportAgain();
   }
 
+  /**
+   * If a member fails while a ring is being installed, the others reach the next ring from different ones. Each side is then unavailable
+   * until that ring is synchronized, although no other ring has gone on. An abort would only repeat the runs.
+   */
+  suspendIfUnavailable(): void {
+    const { context, servingState } = this.host;
+    if (servingState !== 'unavailable') return;
+    if (context.ring.synchronizing) context.ring.whenRoom(() => this.suspendIfUnavailable());
+    else this.member.suspend();
+  }
+
   pieceApplied(author: number): void {
     if (author !== this.nodeId) this.scheduler.forgetSurvey();
   }

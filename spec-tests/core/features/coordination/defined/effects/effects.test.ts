@@ -2,7 +2,9 @@ import { expect } from 'chai';
 import { connect, type Cluster } from 'chorale';
 import { defineService, type Effect, type EffectContext, type Plugin, type ServiceContext } from 'chorale/sdk';
 import { SimulatedCluster, type SimulatedClusterOptions } from 'chorale/testing';
+import type { DefinedEngine } from '../../../../../../core/features/coordination/defined/engine.js';
 import { timerWarnings } from '../../../../../../core/sdk/testing/service-timers.js';
+import { QUICK_RING } from '../../../../../system/sim/cluster-run.js';
 import { failure } from '../../scenario.js';
 
 const changes = {
@@ -41,6 +43,7 @@ describe('an effect', () => {
     return result;
   }
 
+  const reform = () => (cluster!.node(1).host.service('shop')!.engine as DefinedEngine).context.synchronizeAgain!();
   const failed = () => cluster!.settled(client.failedTimers('shop').list());
   const retry = () => cluster!.settled(client.failedTimers('shop').retry('all')).then(() => cluster!.run(1000));
   const ids = (): string[] => [...new Set(runs.map(({ id }) => id))];
@@ -242,6 +245,45 @@ describe('an effect', () => {
     cluster.start(1);
     await cluster.formed(1, 2, 3);
     expect([await aborted(), ids().length]).to.deep.equal([[true, false], 1]);
+  });
+
+  it('goes on if another node fails when only some members have installed a ring', async () => {
+    const cluster = await form(shop({ run: never, timeoutMs: 600_000 }), { nodes: [1, 2, 3] });
+    await call('start');
+    const transitional: string[] = [];
+    cluster.node(1).onConfiguration(({ kind, members }) => {
+      if (kind === 'transitional') transitional.push(members.join());
+    });
+    let hasCrashed = false;
+    cluster.node(2).onConfiguration(() => {
+      if (!hasCrashed) cluster.crash(3);
+      hasCrashed = true;
+    });
+    reform();
+    await cluster.formed(1, 2);
+    await cluster.run(3000);
+    expect(transitional, 'node 1 comes to the next ring alone').to.deep.equal(['1']);
+    expect(runs.map(({ signal }) => signal.aborted)).to.deep.equal([false]);
+  });
+
+  it('is aborted when its node learns that the others have gone on during a synchronization', async () => {
+    // A node whose lease has expired, or that reads the others' JOINs after its pause, would form a ring of its own first.
+    const cluster = await form(shop({ run: never, timeoutMs: 600_000 }), { nodes: [1, 2, 3], parameters: QUICK_RING });
+    await call('start');
+    let hasPaused = false;
+    cluster.node(1).onConfiguration(() => {
+      if (hasPaused) return;
+      hasPaused = true;
+      cluster.pause(1);
+      cluster.partition([1], [2, 3]);
+    });
+    reform();
+    await cluster.until(() => runs.length === 2, 'the second run');
+    cluster.partition();
+    cluster.resume(1);
+    await cluster.formed(1, 2, 3);
+    await cluster.run(3000);
+    expect(runs.map(({ signal }) => signal.aborted)).to.deep.equal([true, false]);
   });
 
   it('keeps its id when a migration converts its arguments', async () => {
