@@ -1,45 +1,13 @@
 import { hasMostVotes } from '../../host/authority/fixed-majority.js';
 import { UNLISTED } from '../../host/authority/lease-times.js';
 import { mayBePair, type QuorumRules } from '../../host/contract/durability.js';
-import type { Hello, ServedRing } from '../messages.proto.js';
+import type { ServedRing } from '../messages.proto.js';
+import { RingOrder, type Hellos } from './ring-order.js';
 import { UNKNOWN_RING_SEQ } from './witnessed-ring.js';
-
-type Hellos = ReadonlyMap<number, Hello>;
 
 /** The last ring on which the state of any of these members has served. */
 export function lastServed(hellos: Hellos): ServedRing | undefined {
-  return latest([...hellos.values()].map(({ history }) => history?.served));
-}
-
-/** The fields that order the rings. */
-type RingOrder = Pick<ServedRing, 'seq' | 'runs' | 'beganAt' | 'lossAcceptedAt'>;
-
-/** Positive if the first ring has served later. No ring is the earliest. */
-export function compareRings(one: RingOrder | undefined, other: RingOrder | undefined): number {
-  return Number(givesUp(one, other)) - Number(givesUp(other, one)) || (one?.seq ?? 0) - (other?.seq ?? 0);
-}
-
-/**
- * Whether the first ring follows a loss that was accepted after the other had begun. The two may share no node, or only one with a new
- * disk, so their numbers say nothing. The clocks only have to agree within the time that the operator took.
- */
-function givesUp(one: RingOrder | undefined, other: RingOrder | undefined): boolean {
-  if (one === undefined || other?.beganAt === undefined || isSameRing(one, other)) return false;
-  return (one.lossAcceptedAt ?? 0) > Math.max(other.beganAt, other.lossAcceptedAt ?? 0);
-}
-
-/** The two sides of a split usually get the same number, and begin at the same time. */
-function isSameRing(one: RingOrder, other: RingOrder): boolean {
-  return one.seq === other.seq && String(one.runs) === String(other.runs);
-}
-
-/** The place in the order of the ring with these members, before it serves. */
-export function orderOf(seq: number, hellos: Hellos): Omit<RingOrder, 'runs'> {
-  const all = [...hellos.values()];
-  const rings = all.flatMap(({ history }) => [history?.witnessed, history?.served]);
-  const lossAcceptedAt = Math.max(0, ...rings.map((ring) => ring?.lossAcceptedAt ?? 0));
-  const beganAt = Math.max(...all.map(({ now = 0 }) => now));
-  return { seq, beganAt, lossAcceptedAt };
+  return new RingOrder(hellos).latest([...hellos.values()].map(({ history }) => history?.served));
 }
 
 /** The last ring that is known to have served, if the members lack its state, or cannot rule out a later one. */
@@ -73,20 +41,21 @@ export function lostRingOf(
   const all = [...hellos.values()];
   // An engine without `requireQuorum` does not say how recent its state is.
   if (all.some(({ history, lineage }) => !history && lineage !== '')) return undefined;
+  const order = new RingOrder(hellos);
   const records = all.flatMap(({ history }) => history?.witnessed ?? []);
-  const witnessed = latest(records);
+  const witnessed = order.latest(records);
   if (witnessed === undefined) return undefined;
-  const stored = latest(all.map(({ snapshot }) => (snapshot?.size ? snapshot.history?.served : undefined)));
-  const served = latest([lastServed(hellos), stored]);
+  const stored = order.latest(all.map(({ snapshot }) => (snapshot?.size ? snapshot.history?.served : undefined)));
+  const served = order.latest([lastServed(hellos), stored]);
   const hasState =
-    compareRings(witnessed, served) <= 0 ||
+    order.compare(witnessed, served) <= 0 ||
     all.some(({ run }) => witnessed.runs.includes(run)) ||
-    isLast(served, hellos);
+    order.isLast(served);
   const mayHaveMissedRing = !hasWitnesses(hellos, members, rules?.votes ?? new Map());
   const forgotten = rules === undefined ? [] : partnersOfNewDisks(witnessed, hellos, members, rules);
   if (hasState && !mayHaveMissedRing && forgotten.length === 0) return undefined;
 
-  const last = hasState && served !== undefined && compareRings(served, witnessed) >= 0 ? served : witnessed;
+  const last = hasState && served !== undefined && order.compare(served, witnessed) >= 0 ? served : witnessed;
   const unknown = records.filter(({ isIncomplete }) => isIncomplete === true && mayHaveMissedRing);
   const absent = [...new Set([...[last, ...unknown].flatMap((ring) => ring.members), ...forgotten])].filter(
     (node) => !hellos.has(node) && !last.left.includes(node),
@@ -98,26 +67,11 @@ export function lostRingOf(
     seq,
     absent,
     hasData:
-      [...records.filter((ring) => ring.seq === seq), ...unknown].some(hadData) ||
-      compareRings(stored, witnessed) >= 0 ||
+      [...records.filter((ring) => order.compare(ring, witnessed) === 0), ...unknown].some(hadData) ||
+      order.compare(stored, witnessed) >= 0 ||
       !areDispensable(hellos),
     isAccepted: all.some(({ history }) => history?.acceptedSeq === seq),
   };
-}
-
-/**
- * Without an accepted loss, a later ring would have needed one of this ring's members. If none knows of one, a later record is from an
- * earlier cluster.
- */
-export function isLast(ring: ServedRing | undefined, hellos: Hellos): boolean {
-  const knowsNoLater = (node: number): boolean => {
-    const history = hellos.get(node)?.history;
-    return (
-      history !== undefined && history.witnessed?.isIncomplete !== true && compareRings(history.witnessed, ring) <= 0
-    );
-  };
-  const isGivenUp = [...hellos.values()].some(({ history }) => givesUp(history?.witnessed, ring));
-  return !isGivenUp && ring?.members.every(knowsNoLater) === true;
 }
 
 /**
@@ -159,11 +113,4 @@ function partnersOfNewDisks(
   }
   const others = [...votes.keys()].filter((node) => !reliable.includes(node));
   return hasMostVotes(new Set(others), votes) ? others.filter((node) => !members.includes(node)) : [];
-}
-
-/** Of two records of one ring, the later one has seen more engines leave. */
-function latest(rings: readonly (ServedRing | undefined)[]): ServedRing | undefined {
-  const isLater = (one?: ServedRing, other?: ServedRing): boolean =>
-    (compareRings(one, other) || (one?.left.length ?? 0) - (other?.left.length ?? 0)) > 0;
-  return rings.reduce((best, ring) => (isLater(ring, best) ? ring : best), undefined);
 }

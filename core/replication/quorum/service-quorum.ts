@@ -8,7 +8,8 @@ import { REPLICATION } from '../conditions.js';
 import type { History, ServedRing } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
 import type { TransferResult } from '../state-transfer.js';
-import { areDispensable, lastServed, lostRingOf, orderOf, type LostRing } from './served-rings.js';
+import { RingOrder, afterLoss } from './ring-order.js';
+import { areDispensable, lastServed, lostRingOf, type LostRing } from './served-rings.js';
 import { VersionVector, unknownChanges, withoutChanges } from './version-vector.js';
 import { WitnessedRing } from './witnessed-ring.js';
 
@@ -234,14 +235,12 @@ export class ServiceQuorum {
     const runs = branches[0]?.nodes.map((node) => hellos.get(node)!.run) ?? [];
     const nodes = [...participants.keys()];
     const lost = lostRingOf(hellos, members, this.context.cluster?.rules());
+    const { now, lastLoss } = new RingOrder(hellos);
+    const record = { seq: ringId.seq, members: nodes, runs, left: [], isDispensable: areDispensable(hellos) };
+    // The acceptance of this service's own loss begins a new ring.
+    const ownLoss = lost?.isAccepted === true ? now : 0;
     this.ring = {
-      record: {
-        members: nodes,
-        runs,
-        left: [],
-        isDispensable: areDispensable(hellos),
-        ...orderOf(ringId.seq, hellos),
-      },
+      record: afterLoss({ ...record, beganAt: now }, Math.max(lastLoss, ownLoss)),
       nodes: members,
       isUsed: branches.length > 0,
       lost: lost && { ...lost, hasData: lost.hasData && this.listener.mayHaveData },
@@ -327,12 +326,13 @@ export class ServiceQuorum {
       return this.checkLater();
     }
     if (!ring.hasServed) {
-      this.dateLoss(ring);
+      ring.record = afterLoss(ring.record, authority.lossAcceptedAt ?? 0);
       this.logLoss(ring);
       this.shareAcknowledgement(ring);
     }
     this.serves(ring);
-    this.witnessed.set(ring.isUsed || this.listener.isTouched() ? ring.record : undefined);
+    if (ring.isUsed || this.listener.isTouched()) this.witnessed.set(ring.record);
+    else this.witnessed.setUnused(ring.record);
     if (!ring.hasState || this.confirmation === 'sent') return;
     if (!this.engine.clients.hasHeldEvents || this.confirmation === 'delivered') return this.open();
     this.confirmation = 'sent';
@@ -363,14 +363,6 @@ export class ServiceQuorum {
     const fencing = this.context.cluster?.fencing?.();
     if (lost.absent.some((node) => this.authority.isFenced(node) && fencing?.stateOf(node) !== 'fenced'))
       this.accept(lost);
-  }
-
-  /** The nodes that were given up may have served on a ring with a higher number, and must not count as later when they return. */
-  private dateLoss(ring: CurrentRing): void {
-    const { beganAt = 0, lossAcceptedAt = 0 } = ring.record;
-    // The acceptance of this service's own loss begins a new ring.
-    const own = ring.lost?.isAccepted === true ? beganAt : 0;
-    ring.record = { ...ring.record, lossAcceptedAt: Math.max(lossAcceptedAt, own, this.authority.lossAcceptedAt ?? 0) };
   }
 
   private logLoss({ lost }: CurrentRing): void {

@@ -40,12 +40,20 @@ export class WitnessedRing {
     return this.ending !== undefined;
   }
 
-  /** Undefined: the ring has nothing to lose. The number of the last one stays, because it voids older snapshots. */
-  set(ring?: ServedRing): void {
+  set(ring: ServedRing): void {
     const { value } = this;
-    if (ring === undefined) {
-      if (value.members.length > 0 || !this.hasFile) this.save({ ...withoutMembers(value), runs: value.runs });
-    } else if (ring.seq !== value.seq || ring.isDispensable !== value.isDispensable) this.save(ring);
+    if (ring.seq !== value.seq || ring.isDispensable !== value.isDispensable) this.save(ring);
+  }
+
+  /**
+   * This ring has nothing to lose. The place of the last one stays, because it voids older snapshots. An accepted loss is stored,
+   * because the rings after a restart follow it too.
+   */
+  setUnused(ring: ServedRing): void {
+    const { value } = this;
+    const lossAcceptedAt = Math.max(ring.lossAcceptedAt ?? 0, value.lossAcceptedAt ?? 0);
+    if (value.members.length > 0 || !this.hasFile || lossAcceptedAt > (value.lossAcceptedAt ?? 0))
+      this.save({ ...withoutMembers(value), runs: value.runs, lossAcceptedAt });
   }
 
   beginStop(isUnload: boolean): void {
@@ -115,5 +123,5 @@ export class WitnessedRing {
 
 /** Only the place of the ring in the order. */
 function withoutMembers({ seq, beganAt, lossAcceptedAt = 0 }: ServedRing): ServedRing {
-  return { ...NO_RING, seq, ...(beganAt !== undefined && { beganAt, lossAcceptedAt }) };
+  return { ...NO_RING, seq, lossAcceptedAt, ...(beganAt !== undefined && { beganAt }) };
 }

@@ -5,6 +5,7 @@ import { NONE } from './programs.js';
 
 /** Longer than the leases of absent nodes. */
 const WAIT_MS = 15_000;
+const PAIR = unmanaged(2).replace('corosync_votequorum', '$&\ntwo_node: 1\nwait_for_all: 0');
 
 async function written(hosts: number[], size = hosts.length): Promise<StoppingCluster> {
   const cluster = await StoppingCluster.withCkptOn(hosts, size);
@@ -98,8 +99,7 @@ describe('a checkpoint', () => {
 
   for (const stops of [false, true]) {
     it(`keeps a write after \`fence ack\` when the lost node returns with a snapshot${stops ? ', beside another' : ''}`, async () => {
-      const pair = unmanaged(2).replace('corosync_votequorum', '$&\ntwo_node: 1');
-      using cluster = await StoppingCluster.started(pair);
+      using cluster = await StoppingCluster.started(PAIR);
       const { simulated } = cluster;
       await write(cluster, 1, 'old');
       simulated.partition([1], [2]);
@@ -120,6 +120,45 @@ describe('a checkpoint', () => {
       expect(await read(cluster, 1)).to.equal('new');
     });
   }
+
+  describe('that was first written after a split', () => {
+    /** Node 1 goes on alone and stores the checkpoint. Node 2 goes on with nothing. */
+    async function givenUp(ringChanges: number): Promise<StoppingCluster> {
+      const cluster = await StoppingCluster.started(PAIR);
+      const { simulated } = cluster;
+      simulated.partition([1], [2]);
+      await simulated.formed(1);
+      for (let count = 0; count < ringChanges; count++) {
+        simulated.node(1).host.restart('evt');
+        await simulated.run(1000);
+      }
+      for (const data of ['given', 'up']) await write(cluster, 1, data);
+      await cluster.stop(1);
+      expect(simulated.node(2).authority.acknowledge(1)).to.equal(undefined);
+      await simulated.run(5000);
+      return cluster;
+    }
+
+    async function expectWriteToStay(cluster: StoppingCluster): Promise<void> {
+      await write(cluster, 2, 'new');
+      await cluster.stop(2);
+      cluster.simulated.partition();
+      await cluster.start(1, 2);
+      expect(await read(cluster, 1)).to.equal('new');
+    }
+
+    it('keeps a write after `fence ack` if both sides have begun empty, on rings of one number', async () => {
+      using cluster = await givenUp(0);
+      await expectWriteToStay(cluster);
+    });
+
+    it('keeps a write after `fence ack` and a restart', async () => {
+      using cluster = await givenUp(5);
+      await cluster.stop(2);
+      await cluster.start(2);
+      await expectWriteToStay(cluster);
+    });
+  });
 
   it('comes from a snapshot whose node was fetching an older state when it loaded that', async () => {
     using cluster = await written([1, 2, 3]);
