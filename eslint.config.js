@@ -219,8 +219,29 @@ const noLostOutput = {
   }),
 };
 
+/** The files that may call `context.capability` or make a token from a name, because they implement the tokens. */
+const mayLookUpByName = ['core/host/contract/capabilities.ts', 'core/host/loading/plugin-{instance,module}.ts'];
+
+/** The compiler cannot check a lookup by name, and a manifest would not show it. */
+const noLookupByName = {
+  create(context) {
+    const message = 'Declare this dependency with its typed token: see core/host/contract/engine-module.ts.';
+    const report = (node) => context.report({ node, message });
+    return {
+      'CallExpression[callee.property.name="capability"]': report,
+      'CallExpression[callee.property.name="service"]:matches([typeArguments], [optional=true])': report,
+      'CallExpression[callee.property.name="service"] > Literal': report,
+      // A token is declared once, as a constant.
+      ':function CallExpression[callee.name="capability"] > Literal': report,
+      'MemberExpression[computed=true]:matches([object.name="capabilities"], [object.property.name="capabilities"]) > Literal':
+        report,
+    };
+  },
+};
+
 const chorale = {
   rules: {
+    'no-lookup-by-name': noLookupByName,
     'no-plugin-names': noPluginNames,
     'no-lost-output': noLostOutput,
     'allowed-imports': allowedImports,
@@ -275,6 +296,7 @@ export default tseslint.config(
     ignores: mayNamePlugins,
     rules: { 'chorale/no-plugin-names': 'error' },
   },
+  { files: ['{core,plugins}/**/*.ts'], ignores: mayLookUpByName, rules: { 'chorale/no-lookup-by-name': 'error' } },
   { ignores: mayExitAtOnce, rules: { 'chorale/no-lost-output': 'error' } },
   {
     files: ['spec-tests/**'],

@@ -8,6 +8,7 @@ import type { Logger } from '../base/logger.js';
 import { MessageView } from '../base/message-view.js';
 import {
   Guarantee,
+  type Configuration,
   type GroupAppender,
   type GroupProxy,
   type Position,
@@ -64,6 +65,25 @@ export interface FunctionCounters {
   readonly tx: Float64Array;
 }
 
+/** @internal The results of synchronization that routing depends on. */
+export interface SyncView {
+  /** By member. A later list does not change the map that was returned. */
+  serviceLists(): ReadonlyMap<number, ServiceList>;
+  /** The feature level that all members have. */
+  featureLevel(): number;
+  /** See `SyncEngine.sendingService`. */
+  sendingService(): number | undefined;
+  /** See `ReleaseCheck.accepts`. */
+  accepts(message: MessageView, sender: number): boolean;
+}
+
+const NO_SYNC: SyncView = {
+  serviceLists: () => new Map(),
+  featureLevel: () => 0,
+  sendingService: () => undefined,
+  accepts: () => true,
+};
+
 /** Controls whether a service may send. */
 export interface RingGate {
   /** The service is running. Otherwise multicasts are refused. */
@@ -74,8 +94,10 @@ export interface RingGate {
   readonly view?: RingView | undefined;
   /** @internal */
   readonly inbox?: Pick<Inbox, 'isBehind' | 'append'> | undefined;
-  /** @internal Set by a durable engine's `orderLog`. */
-  log?: CausalLog | undefined;
+  /** @internal A durable engine's log, after its `orderLog` has passed it to `keepLog`. */
+  readonly log?: CausalLog | undefined;
+  /** @internal */
+  keepLog?(log: CausalLog): void;
   /** @internal See `CausalLog`. */
   readonly runsPluginHandlers?: boolean;
   /** @internal The engine has `sync`. */
@@ -97,20 +119,10 @@ export class Router {
   private readonly tags = new Int32Array(SERVICE_ID_LIMIT);
   /** The services with the shared id, by tag. */
   private readonly shared = new Map<number, MessageTarget>();
-  /** The services are being synchronized; the host sets it. */
+  /** The services are being synchronized. */
   synchronizing = false;
-  /** @internal Counts the configuration changes; the host does that. */
+  /** @internal Counts the configuration changes. */
   configurations = 0;
-  /** The services of each member; the host sets it. */
-  servicesOf: NonNullable<ServiceRing['servicesOf']> = () => undefined;
-  /** @internal The same as a map that never changes. */
-  serviceLists: () => ReadonlyMap<number, ServiceList> = () => new Map();
-  /** @internal The feature level that all members have; the host sets it. */
-  featureLevel: () => number = () => 0;
-  /** @internal See `SyncEngine.sendingService`; the host sets it. */
-  sendingService: () => number | undefined = () => undefined;
-  /** @internal See `ReleaseCheck.accepts`; the host sets it. */
-  accepts: (message: MessageView, sender: number) => boolean = () => true;
   /** @internal */
   readonly causal: CausalOrder;
   /** @internal The service that has queued this node's last multicast. */
@@ -126,17 +138,39 @@ export class Router {
     private readonly log: Logger,
     /** The byte order in which this node writes. */
     private readonly littleEndian = true,
+    /** @internal */
+    readonly sync: SyncView = NO_SYNC,
   ) {
     this.group = ring.join(SERVICE_GROUP, (message, sender) => this.receive(message, sender));
-    this.causal = new CausalOrder(ring, clock, () => !this.synchronizing && this.featureLevel() >= CAUSAL_LEVEL);
+    this.causal = new CausalOrder(ring, clock, () => !this.synchronizing && sync.featureLevel() >= CAUSAL_LEVEL);
+  }
+
+  /** @internal */
+  beginSynchronization(configuration: Configuration): void {
+    this.causal.configurationChanged(configuration);
+    this.synchronizing = true;
+    this.configurations++;
+  }
+
+  /** @internal */
+  endSynchronization(): void {
+    this.synchronizing = false;
+  }
+
+  /** The ids of the services that a member synchronizes. */
+  readonly servicesOf: NonNullable<ServiceRing['servicesOf']> = (nodeId) => this.sync.serviceLists().get(nodeId)?.ids;
+
+  /** @internal */
+  noteSender(ring: ServiceRing): void {
+    this.lastSender = ring;
   }
 
   /** @internal */
   currentView(): RingView {
-    const lists = this.serviceLists();
+    const lists = this.sync.serviceLists();
     return {
       synchronizing: this.synchronizing,
-      featureLevel: this.featureLevel(),
+      featureLevel: this.sync.featureLevel(),
       servicesOf: (nodeId) => lists.get(nodeId)?.ids,
     };
   }
@@ -198,7 +232,7 @@ export class Router {
     const fn = id & 0xffff;
     const isMessage = target?.logFunctions?.has(fn) !== true;
     this.causal.onDelivery(sender, isMessage);
-    if (this.synchronizing && !this.accepts(message, sender)) return;
+    if (this.synchronizing && !this.sync.accepts(message, sender)) return;
     if (target === undefined) {
       this.counters.unknownService++;
       return;
@@ -352,7 +386,7 @@ class RoutedRing implements ServiceRing {
   private get yieldsToSync(): boolean {
     const { router, gate } = this;
     if (!router.synchronizing || gate.runsPluginHandlers !== true) return false;
-    return gate.synchronizes !== true || (this.lastAttempt.wasRefused && router.sendingService() !== this.service);
+    return gate.synchronizes !== true || (this.lastAttempt.wasRefused && router.sync.sendingService() !== this.service);
   }
 
   /** A plugin that has filled that queue also yields if it retries from a handler or a timer. */
@@ -381,7 +415,9 @@ class RoutedRing implements ServiceRing {
     const run = (callback: () => void): void => gate.run(callback, 'an entry that has waited');
     const isDeferring = (): boolean => gate.inbox?.isBehind === true;
     const key = this.tag || this.service;
-    return (gate.log = new CausalLog(router.causal, key, owner, run, isDeferring, gate.runsPluginHandlers === true));
+    const log = new CausalLog(router.causal, key, owner, run, isDeferring, gate.runsPluginHandlers === true);
+    gate.keepLog?.(log);
+    return log;
   }
 
   servicesOf(nodeId: number): ReadonlySet<number> | undefined {
@@ -389,7 +425,7 @@ class RoutedRing implements ServiceRing {
   }
 
   supports(feature: Feature): boolean {
-    return (this.gate.view?.featureLevel ?? this.router.featureLevel()) >= levelOf(feature);
+    return (this.gate.view?.featureLevel ?? this.router.sync.featureLevel()) >= levelOf(feature);
   }
 
   withdraw(): void {
@@ -453,7 +489,7 @@ class RoutedRing implements ServiceRing {
     for (let i = 1; i < list.length; i++) list[i] = nothing;
     if (!this.noteAttempt(taken)) return false;
     tx[fn]!++;
-    this.router.lastSender = this;
+    this.router.noteSender(this);
     causal.own.onSent(isMessage);
     if (name !== undefined) causal.own.loseCount();
     return true;

@@ -131,7 +131,7 @@ class RunningDaemon extends Composition implements Daemon {
     const recorder = this.get(recorderPart);
     this.attach(recorder.createNode(bindings as NodeBindings));
     const { host } = this.node;
-    host.onUncaught = (error) => recorder.command('uncaught', error, () => host.failUncaught(error));
+    host.interceptUncaught((error) => recorder.command('uncaught', error, () => host.failUncaught(error)));
   }
 
   async start(): Promise<void> {

@@ -87,6 +87,16 @@ export class ClientHub implements ClientGate {
     this.queue = new SendQueue(ring);
   }
 
+  /** @internal Accepts clients from now on. */
+  acceptClients(): void {
+    this.ready = true;
+  }
+
+  /** @internal */
+  expect(expected: ExpectedServices): void {
+    this.expected = expected;
+  }
+
   register(service: ClientService): void {
     this.failed.delete(service.name);
     this.services.set(service.name, service);

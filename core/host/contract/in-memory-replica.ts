@@ -15,7 +15,7 @@ export type CopyStatus =
 /** The comparisons of this node's copy of a state with those of the other members. */
 export interface CopyComparisons {
   /** Of the plugin. Only members with the same one are compared. */
-  version: string;
+  useVersion(version: string): void;
   /** This node's copy is known to differ from another one. */
   readonly hasDiverged: boolean;
   readonly conditions: readonly Condition[];

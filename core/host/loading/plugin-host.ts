@@ -27,11 +27,28 @@ import {
   dryRunOf,
   publish,
   withdraw,
+  type InstanceOwner,
   type LoadRequest,
   type PluginEnvironment,
   type PluginInstance,
 } from './plugin-instance.js';
 import { SharedPhase } from '../sync/shared-phase.js';
+
+/** @internal Each method throws to refuse. */
+export interface LoadGuard {
+  /** Called before the plugin's requirements are checked. */
+  checkPlugin(plugin: Plugin): void;
+  /** Called when the engine has just been created. */
+  checkService(service: HostedService): void;
+}
+
+/** A dry run discards its engines before they can report anything. */
+const NO_OWNER: InstanceOwner = {
+  isolated: () => undefined,
+  entrySkipped: () => undefined,
+  synchronizeAgain: () => undefined,
+  localWork: () => [],
+};
 
 /**
  * The lifecycle of a node's services: load, start, stop, unload.
@@ -42,14 +59,10 @@ import { SharedPhase } from '../sync/shared-phase.js';
  * without the service only takes part in that phase's barrier and ignores its messages.
  */
 export class PluginHost {
-  /** @internal Throws to refuse a plugin before its requirements are checked. */
-  checkNewPlugin: ((plugin: Plugin) => void) | undefined;
-  /** @internal Throws to refuse a service whose engine has just been created. */
-  checkNewService: ((service: HostedService) => void) | undefined;
-  /** @internal Such an error is an input of the node, so a daemon replaces this to record it. */
-  onUncaught = (error: UncaughtError): void => this.failUncaught(error);
   /** @internal After `prepareStop`: a sentence for each state in memory that is lost because it could not be stored. */
   storeFailures: readonly string[] = [];
+  private readonly guards: LoadGuard[] = [];
+  private handleUncaught = (error: UncaughtError): void => this.failUncaught(error);
   private hasStoppedWorkloads = false;
   private areWorkloadsStopping = false;
   /** By service name, in the order of starting. */
@@ -117,13 +130,13 @@ export class PluginHost {
 
   /** @internal Undefined unless the member's service list on this ring shows it. */
   featureLevelOf(member: number): number | undefined {
-    return this.node.router.serviceLists().get(member)?.featureLevel;
+    return this.node.router.sync.serviceLists().get(member)?.featureLevel;
   }
 
   /** @internal */
   expectServices(expected: ExpectedServices): void {
     const hasOtherNames = String(expected.names) !== String(this.hub.expected.names);
-    this.hub.expected = expected;
+    this.hub.expect(expected);
     if (hasOtherNames) this.servicesChanged();
   }
 
@@ -180,16 +193,15 @@ export class PluginHost {
 
   /** Unloads services and loads plugins in one atomic step (see `load`). The dependents of a replaced service are re-created. */
   exchange(names: readonly string[], added: readonly LoadRequest[], why = 'was unloaded'): void {
-    for (const { plugin } of added) this.checkNewPlugin?.(plugin);
+    for (const { plugin } of added) for (const guard of this.guards) guard.checkPlugin(plugin);
     const { gone, order } = this.plan(names, added);
     for (const instance of gone) this.remove(instance, `service ${instance.service.name} ${why}`);
     const made: PluginInstance[] = [];
     try {
       for (const request of order) {
-        const localWork = () => this.localWork.of(this.services);
-        const instance = createInstance(this.node, request, this.isolated, this.announceChange, localWork);
+        const instance = createInstance(this.node, request, this.owner);
         made.push(instance);
-        this.checkNewService?.(instance.service);
+        for (const guard of this.guards) guard.checkService(instance.service);
         publish(this.node, instance);
       }
     } catch (error) {
@@ -217,7 +229,7 @@ export class PluginHost {
     );
     for (const request of order) {
       if (request.plugin.requires?.some((name) => changing.has(name))) continue;
-      createInstance(dryRunOf(this.node), request, () => undefined).service.stop();
+      createInstance(dryRunOf(this.node), request, NO_OWNER).service.stop();
     }
   }
 
@@ -265,6 +277,21 @@ export class PluginHost {
     if (failures !== undefined) this.service(name)?.durability?.failures.inherit(failures);
   }
 
+  /** @internal Lets `guard` refuse each plugin that is loaded from now on. */
+  addGuard(guard: LoadGuard): void {
+    this.guards.push(guard);
+  }
+
+  /** @internal An uncaught error is an input of the node, so a daemon records it before it calls `failUncaught`. */
+  interceptUncaught(handle: (error: UncaughtError) => void): void {
+    this.handleUncaught = handle;
+  }
+
+  /** @internal */
+  reportUncaught(error: UncaughtError): void {
+    this.handleUncaught(error);
+  }
+
   /** @internal */
   failUncaught(error: UncaughtError): void {
     this.service(error.service)?.failUncaught(error);
@@ -277,7 +304,9 @@ export class PluginHost {
 
   /** @internal Whether another member has synchronized the service on this ring. */
   runsElsewhere(id: number): boolean {
-    const others = [...this.node.router.serviceLists().keys()].filter((member) => member !== this.node.identity.nodeId);
+    const others = [...this.node.router.sync.serviceLists().keys()].filter(
+      (member) => member !== this.node.identity.nodeId,
+    );
     return this.isSettled && others.some((member) => this.servicesOf(member)?.has(id));
   }
 
@@ -409,7 +438,6 @@ export class PluginHost {
           : `service ${service.name} has failed in ${service.failure!}; see chorale status`,
       ),
     );
-    service.onSkipped = () => this.restartLater(service);
     if (!service.synchronizes || !this.started) return;
     // Otherwise the other members would expect its hello, and send their whole state at every membership change.
     this.sync.remove(service);
@@ -419,6 +447,13 @@ export class PluginHost {
   private readonly announceChange = (): void => {
     this.hasUnannouncedChange = true;
     if (!this.defersReform) this.reformNeeded();
+  };
+
+  private readonly owner: InstanceOwner = {
+    isolated: this.isolated,
+    entrySkipped: (service) => this.restartLater(service),
+    synchronizeAgain: this.announceChange,
+    localWork: () => this.localWork.of(this.services),
   };
 
   /** Services cannot be exchanged while a message is delivered. */
@@ -477,7 +512,7 @@ export class PluginHost {
     const { service } = instance;
     this.loaded.set(service.name, instance);
     if (instance.origin !== undefined) ModuleOrigin.of(service.plugin)?.attach(instance.origin);
-    if (this.started) service.state = 'waiting';
+    if (this.started) service.awaitRing();
     this.node.router.attach(service);
     if (service.hasClients) this.hub.register(service);
     if (service.synchronizes) this.sync.add(service);

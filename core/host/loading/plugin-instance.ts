@@ -31,12 +31,12 @@ import type { ServiceWork } from '../../base/fencing.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Store } from '../../base/store.js';
 import { DEFINITION } from '../../client/protocol/sessions.js';
-import { HostedService } from '../hosted-service.js';
+import { HostedService, type ServiceEvents } from '../hosted-service.js';
 import { ModuleOrigin } from './module-origin.js';
 import { OriginWatch, type Origin } from './origins.js';
 import { MissedRings } from '../sync/missed-rings.js';
 import type { Plugin, PluginContext, PluginSettings } from '../contract/plugin.js';
-import type { RingGate, Router } from '../router.js';
+import type { Router } from '../router.js';
 import { StoredPluginMachine } from '../contract/plugin-machine.js';
 import { PluginModule } from './plugin-module.js';
 import type { ServiceEngine } from '../contract/service-engine.js';
@@ -47,6 +47,7 @@ import { Inbox } from '../turns/inbox.js';
 import { ServiceTurns, TurnScheduler } from '../turns/scheduler.js';
 import { WorkLimit } from '../turns/work-limit.js';
 import type { ServiceDirectory } from './service-directory.js';
+import { ServiceGate } from './service-gate.js';
 
 export interface LoadRequest {
   readonly plugin: Plugin;
@@ -82,6 +83,12 @@ export interface PluginEnvironment extends ServiceHostDependencies {
   onUncaught(error: UncaughtError): void;
 }
 
+/** @internal The plugin host, as its instances see it. */
+export interface InstanceOwner extends ServiceEvents {
+  synchronizeAgain(): void;
+  localWork(): readonly ServiceWork[];
+}
+
 /** A plugin with its engine, in a node. */
 export interface PluginInstance {
   readonly request: LoadRequest;
@@ -96,17 +103,11 @@ export interface PluginInstance {
  * Creates a plugin's engine in a child container of the node's. It is invisible to other plugins until `publish`. On failure it
  * releases everything and throws a PluginError.
  */
-export function createInstance(
-  node: PluginEnvironment,
-  request: LoadRequest,
-  failed: (service: HostedService) => void,
-  synchronizeAgain: () => void = () => undefined,
-  localWork: () => readonly ServiceWork[] = () => [],
-): PluginInstance {
+export function createInstance(node: PluginEnvironment, request: LoadRequest, owner: InstanceOwner): PluginInstance {
   const { plugin } = request;
   const { id, name } = plugin.service;
   const { identity, entropy, store, capabilities = {} } = node;
-  const gate = new ServiceGate();
+  const gate = new ServiceGate(isThirdPartyId(id) && !(DEFINITION in plugin));
   const log = node.loggerOf(subsystemKey(name));
   const clock = new ClockScope(node.clock, (callback) => gate.run(callback));
   const turns = new ServiceTurns(node.scheduler, (work) => gate.run(work, 'a step of long work'));
@@ -116,11 +117,11 @@ export function createInstance(
   };
   // A defined service runs none of its author's code in steps.
   const limit = needsSyncLimit(id, name, false) && !(DEFINITION in plugin) ? new WorkLimit(node.clock) : undefined;
-  gate.runsPluginHandlers = isThirdPartyId(id) && !(DEFINITION in plugin);
   const isThirdParty = gate.runsPluginHandlers || (ModuleOrigin.of(plugin) !== undefined && !(DEFINITION in plugin));
   const origin = isThirdParty ? originOf(node, plugin, () => ends.length === 0) : undefined;
   const watch = origin === undefined ? node.watch : new OriginWatch(node.watch, origin);
-  const inbox = (gate.inbox = new Inbox(turns, handleDeferred, () => node.router.currentView(), limit));
+  const inbox: Inbox = new Inbox(turns, handleDeferred, () => node.router.currentView(), limit);
+  gate.useInbox(inbox);
   const ends = [() => clock.close(), () => turns.close(), () => inbox.clear(), () => gate.log?.close()];
   const release = (): void => ends.splice(0).forEach((end) => end());
   const container = new Container({ parent: node.container });
@@ -164,8 +165,8 @@ export function createInstance(
       serviceEnvironment: ofNode(serviceEnvironmentToken()),
       exposure: ofNode(EXPOSURE),
       replicaObserver: ofNode(replicaObserverToken()),
-      synchronizeAgain,
-      localWork,
+      synchronizeAgain: owner.synchronizeAgain,
+      localWork: owner.localWork,
       reportBug: (what, error) => gate.service?.bug(what, error),
       capability: <T>(wanted: string): T => {
         if (plugin.requires?.includes(wanted)) return container.get(capability<T>(wanted));
@@ -184,10 +185,9 @@ export function createInstance(
       module === undefined ? plugin.create!(context) : module.createEngine(),
     );
     checkEngine(plugin, engine, request.serviceVersion);
-    const service = new HostedService(plugin, engine, identity.nodeId, release, log, watch, failed, inbox);
-    service.logFunctions = gate.log?.owner.functions;
-    gate.service = service;
-    gate.tx = service.counters.tx;
+    const logFunctions = gate.log?.owner.functions;
+    const service = new HostedService(plugin, engine, identity.nodeId, release, log, watch, owner, inbox, logFunctions);
+    gate.connect(service);
     // A capability may be created only now.
     const provided = watched(watch, name, 'create', () => capabilitiesOf(container, plugin, engine));
     return { request, service, origin, capabilities: provided };
@@ -200,34 +200,6 @@ export function createInstance(
       `plugin ${describePlugin(plugin)} could not create its engine: ${messageOf(error)}`,
       { cause: error },
     );
-  }
-}
-
-/**
- * Connects an engine's ring and timers to its state. They are created before the engine, and must do nothing after it has ended. Their
- * callbacks run under the engine's error isolation.
- */
-class ServiceGate implements RingGate {
-  service: HostedService | undefined;
-  runsPluginHandlers = false;
-  inbox: Inbox | undefined;
-  log: RingGate['log'];
-  tx: Float64Array = new Float64Array(0);
-
-  get view(): Inbox['view'] {
-    return this.inbox?.view;
-  }
-
-  get synchronizes(): boolean {
-    return this.service?.synchronizes === true;
-  }
-
-  get open(): boolean {
-    return this.service?.state === 'running';
-  }
-
-  run(callback: () => void, what = 'timer'): void {
-    this.service?.runCallback(what, callback);
   }
 }
 

@@ -41,7 +41,7 @@ export class ServiceNames {
         ...(sameId ? [sharedIdWarning(service, this.nodeId, sameId)] : []),
         ...(sameName ? [otherIdWarning(service, this.nodeId, sameName)] : []),
       ];
-      service.nameConflicts = conflicts;
+      service.noteNameConflicts(conflicts);
       for (const { text } of conflicts) if (!before.some((one) => one.text === text)) this.log.log('warning', text);
     }
   }

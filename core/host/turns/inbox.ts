@@ -64,7 +64,7 @@ export class Inbox implements RequestTurns {
       return hasEnded;
     });
     this.task = turns.task(() => this.step());
-    turns.inOrder = (steps) => this.inOrder(steps);
+    turns.orderThrough((steps) => this.inOrder(steps));
   }
 
   /** The engine has not finished every message that the ring has delivered. */

@@ -68,6 +68,11 @@ export class ServiceTurns implements Turns {
     this.timeSlice = scheduler.timeSlice;
   }
 
+  /** The inbox holds the service's next messages back until the steps have ended. */
+  orderThrough(inbox: Turns['inOrder']): void {
+    this.inOrder = inbox;
+  }
+
   task(step: () => boolean): TurnTask {
     const { timeSlice, pending } = this;
     let isRunning = false;

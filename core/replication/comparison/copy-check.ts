@@ -30,7 +30,7 @@ export interface CopyCheckListener {
 /** Connects the comparisons of a state in memory, and the service's reaction to a difference, to its rings and its messages. */
 export class CopyCheck<S> implements CopyComparisons {
   /** Of the plugin. */
-  version = '';
+  private version = '';
   readonly operations: number[] = [];
   /** A service has one of these two reactions. */
   private readonly stopping: Stopping | undefined;
@@ -67,6 +67,10 @@ export class CopyCheck<S> implements CopyComparisons {
         chosen: () => listener.chosen(),
       });
     else this.reaction = this.merging = new Merging(context, engine.name);
+  }
+
+  useVersion(version: string): void {
+    this.version = version;
   }
 
   get hasDiverged(): boolean {

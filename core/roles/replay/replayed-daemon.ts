@@ -119,7 +119,7 @@ export class ReplayedDaemon {
     });
     daemon.attach(replay.node);
     // The plugin's work fails again, but at another point than the recording has.
-    replay.node.host.onUncaught = () => undefined;
+    replay.node.host.interceptUncaught(() => undefined);
   }
 
   private readonly commands: Commands = {

@@ -98,7 +98,7 @@ class CausalRun extends ClusterRun {
     cluster.start();
     // That is the level of a ring with Corosync.
     if (setting === 'no causal order')
-      for (const node of nodeIds) cluster.node(node)['services'].router.featureLevel = () => 0;
+      for (const node of nodeIds) cluster.node(node)['services'].router.sync.featureLevel = () => 0;
     await cluster.formed(...nodeIds);
     if (setting === 'quorum device') await this.startDevice();
     for (const node of setting === 'satellite' ? [...nodeIds, SATELLITE] : nodeIds)

@@ -25,7 +25,7 @@ export const mutations: readonly Mutation[] = [
     scenario: runTurns,
     property: 'turns:',
     seed: 1,
-    file: 'core/host/loading/plugin-instance.ts',
+    file: 'core/host/loading/service-gate.ts',
     find: 'return this.inbox?.view;',
     replace: 'return undefined;',
   },

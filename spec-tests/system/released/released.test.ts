@@ -44,7 +44,7 @@ const DELETED = new RegExp(
     '^(Answers|WorkloadOutage|outageWarning)( is gone|$)',
     '^(Group|Witness|CipherOptions) (multicast|unicast|multicastAs|lastMessage|lengthen|ask|answers|watch|legacyKey)\\b',
     '^\\w+ (promised|membersHeard|onMembersHeard|synchronizationSent|preparesStop|deploymentOf|isSated|accelerated)\\b',
-    '^(HostedService fenced|PluginHost reserve|NodeBindings (answers|fatal)|Packing (withdraw|group))\\b',
+    '^(HostedService (fenced|onSkipped)|PluginHost reserve|NodeBindings (answers|fatal)|Packing (withdraw|group))\\b',
     '^LeasedQuorum (condition|warning)\\b',
     '^ServiceRing (multicastAs|withdraw|lastMessage|lengthen)\\b',
     // Their types have named or included such members.

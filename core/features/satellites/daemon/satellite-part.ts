@@ -27,13 +27,15 @@ function refuseClusterServices(host: PluginHost): void {
         "which serve this satellite's programs",
     );
   };
-  // A defined service would otherwise be refused for a missing capability, with the advice to provide that.
-  host.checkNewPlugin = (plugin) => {
-    if (DEFINITION in plugin) refuse(plugin.service.name);
-  };
-  host.checkNewService = ({ plugin, name, functions, synchronizes }) => {
-    if (!builtIn.has(plugin) && (functions > 0 || synchronizes)) refuse(name);
-  };
+  host.addGuard({
+    // A defined service would otherwise be refused for a missing capability, with the advice to provide that.
+    checkPlugin(plugin) {
+      if (DEFINITION in plugin) refuse(plugin.service.name);
+    },
+    checkService({ plugin, name, functions, synchronizes }) {
+      if (!builtIn.has(plugin) && (functions > 0 || synchronizes)) refuse(name);
+    },
+  });
 }
 
 export const sectionOf = (config: ClusterConfig) => config.satellite!;

@@ -216,7 +216,7 @@ export class Tunnel {
 
   private setCurrent(isCurrent: boolean): void {
     this.isCurrent = isCurrent;
-    if (this.local !== undefined) this.local.hub.expected = { names: [], doubt: isCurrent ? undefined : NO_PARENT };
+    this.local?.hub.expect({ names: [], doubt: isCurrent ? undefined : NO_PARENT });
   }
 
   private handled(bytes: number, client?: Client): void {

@@ -29,7 +29,7 @@ export const ANNOUNCED = {
 /** Makes a node that has just started announce another release. Like those, it then admits every member. */
 export function imitate(node: ChoraleNode, { version, trailer, isBare }: Announced): void {
   const { sync, router } = Reflect.get(node, 'services') as ServiceHost;
-  router.accepts = () => true;
+  router.sync.accepts = () => true;
   Object.assign(Reflect.get(sync, 'options') as object, { admission: undefined });
   if (trailer === undefined) Object.assign(Reflect.get(sync, 'options') as object, { names: undefined });
   if (isBare === true) for (let id = 30; id < 64; id++) sync.remove(id);
