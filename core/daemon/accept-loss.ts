@@ -1,5 +1,5 @@
 import type { Durability } from '../host/contract/durability.js';
-import { MISSED_CHANGES } from '../host/contract/roles.js';
+import { MISSED_CHANGES, COORDINATION_PROVIDER, DEPLOYMENT_STORE } from '../host/contract/roles.js';
 import type { HostedService } from '../host/hosted-service.js';
 import { inMemoryReplicaOf } from '../host/contract/in-memory-replica.js';
 import type { PluginHost } from '../host/loading/plugin-host.js';
@@ -18,10 +18,11 @@ export function durableService(host: PluginHost, name: string): DurableService {
 
 /** Lets a service go on without the nodes that it waits for. Resolves when it serves again. */
 export async function acceptLoss(host: PluginHost, name: string, keep = false): Promise<string> {
-  const status = host.service(DEPLOYMENTS)?.durability?.status;
+  const status = host.provider(DEPLOYMENT_STORE)?.durability?.status;
+  const coordination = host.provider(COORDINATION_PROVIDER);
   // An operator who has deployed nothing does not know of this service, which would hold up backups and removals.
   const isIncluded =
-    name === 'coordination' && status?.isUsed === false && status.code === host.service(name)?.durability?.status.code;
+    name === coordination?.name && status?.isUsed === false && status.code === coordination.durability?.status.code;
   const [text] = await Promise.all([
     acceptIn(host, name, keep),
     isIncluded && acceptIn(host, DEPLOYMENTS, keep).catch(() => undefined),

@@ -2,6 +2,7 @@ import type { HostedService } from '../host/hosted-service.js';
 import type { PluginHost } from '../host/loading/plugin-host.js';
 import type { DurableState } from '../client/protocol/control.js';
 import { DEPLOYMENTS } from '../client/protocol/deployment.js';
+import { DEPLOYMENT_STORE } from '../host/contract/roles.js';
 
 export type CurrentIndices = Required<Pick<DurableState, 'services' | 'missing'>>;
 
@@ -14,7 +15,7 @@ export async function currentIndices(host: PluginHost, waitMs = 0): Promise<Curr
   const durable = host.services.filter((service) => service.durability !== undefined && !isUnfounded(service));
   const results = await Promise.all(durable.map((service) => currentIndex(service, waitMs)));
   // A node that is new or was absent may have learned of these only during the wait.
-  for (const service of deployedNames(host))
+  for (const service of host.runningEngine(DEPLOYMENT_STORE)?.deployedNames ?? [])
     if (!results.some((result) => result.service === service))
       results.push({ service, reason: 'it is deployed, but this node has not loaded it yet' });
   const services = results.filter((result) => 'index' in result);
@@ -24,12 +25,6 @@ export async function currentIndices(host: PluginHost, waitMs = 0): Promise<Curr
   throw new Error(
     `the state of ${service} may be out of date on this node: ${reason}. Use another node, or --state-dir`,
   );
-}
-
-/** A user's plugin may have the deployment service's name. */
-function deployedNames(host: PluginHost): string[] {
-  const hosted = host.service(DEPLOYMENTS);
-  return (hosted?.running && (hosted.engine as { deployedNames?: string[] }).deployedNames) || [];
 }
 
 /** The deployment service has no state until enough members run it, which Corosync nodes never do. */

@@ -1,7 +1,8 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { UNLOAD_GUARD } from '../host/contract/roles.js';
+import { UNLOAD_GUARD, type Upgradable } from '../host/contract/roles.js';
+import type { ServiceEngine } from '../host/contract/service-engine.js';
 import { removedPluginSettings } from './config/effective.js';
 import type { ClusterConfig, ServiceConfig } from './config/model.js';
 import { DEPLOYMENTS } from '../client/protocol/deployment.js';
@@ -539,7 +540,8 @@ export class NodePlugins {
     const service = this.daemon.node.host.service(name);
     if (!service?.ready || !(DEFINITION in service.plugin) || service.durability?.status.state !== 'serving')
       return undefined;
-    return (service.engine as { readonly upgrade?: Upgrade }).upgrade;
+    const engine: ServiceEngine & Partial<Upgradable> = service.engine;
+    return engine.upgrade;
   }
 
   private hasStoppedForDivergence(name: string): boolean {

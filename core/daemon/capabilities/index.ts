@@ -1,15 +1,19 @@
 import type { ConfigurationView } from '../../base/configuration.js';
-import type { Power } from '../../base/power.js';
-import type { Processes } from '../../base/processes.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
-import type { Sockets } from '../../base/sockets.js';
-import { runTask, type Workers } from '../../base/workers.js';
+import { runTask } from '../../base/workers.js';
 import { fromWire } from '../../services/cmap/client/values.js';
-import type { Capabilities, CapabilityUser } from '../../host/contract/capabilities.js';
+import {
+  SNAPSHOT_DISK,
+  provide,
+  DISK,
+  type Capabilities,
+  type CapabilityUser,
+} from '../../host/contract/capabilities.js';
 import type { Icmap } from '../../services/cmap/index.js';
 import type { LocalPower } from '../machine/local-power.js';
 import { StoredFiles, storedMachine } from '../machine/machine-store.js';
 import type { ProcessHelper } from '../process-helper/helper.js';
+import { tokens } from '../../host/contract/tokens.js';
 import { enginePower } from './engine-power.js';
 import type { EventPorts } from './event-ports.js';
 import { LocalProcesses, endListener } from './local-processes.js';
@@ -25,25 +29,25 @@ export function daemonCapabilities(
 ): Capabilities {
   return {
     ...internalCapabilities(map),
-    power: (user) => enginePower(power, user, ports),
-    processes: (user) => new LocalProcesses(user, ports, helper),
-    sockets: (user) => new LocalSockets(user, ports),
-    workers: (user) => new LocalWorkers(user, ports),
+    ...provide(tokens.Power, (user) => enginePower(power, user, ports)),
+    ...provide(tokens.Processes, (user) => new LocalProcesses(user, ports, helper)),
+    ...provide(tokens.Sockets, (user) => new LocalSockets(user, ports)),
+    ...provide(tokens.Workers, (user) => new LocalWorkers(user, ports)),
   };
 }
 
 /** The capabilities of a replayed node: they have no external effects, and their events come from the recording through the same ports. */
 export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilities {
   const noop = (): void => undefined;
-  const disk: Capabilities[string] = (user): ServiceDisk => ({
+  const disk = (user: CapabilityUser): ServiceDisk => ({
     submit: (_request, done) => void ports.once(user, 'a disk request', done),
   });
   return {
     ...internalCapabilities(map),
-    disk,
-    snapshotDisk: disk,
-    recordDisk: (user) => recordDiskOf(user, ports),
-    power: (user): Power => ({
+    ...provide(DISK, disk),
+    ...provide(SNAPSHOT_DISK, disk),
+    ...provide(tokens.RecordDisk, (user) => recordDiskOf(user, ports)),
+    ...provide(tokens.Power, (user) => ({
       open: () => {
         throw new Error('this is a replay');
       },
@@ -53,8 +57,8 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
         ports.open(user, `watchdog ${device}`, listener);
         return { keepAlive: noop, close: noop };
       },
-    }),
-    processes: (user): Processes => ({
+    })),
+    ...provide(tokens.Processes, (user) => ({
       start: ({ program }, listener) => {
         ports.open(user, `process ${program}`, listener);
         return { signal: noop };
@@ -70,28 +74,28 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
         ports.open(user, `watch on ${pid}`, ended);
         return { stop: noop };
       },
-    }),
-    workers: (user): Workers => ({
+    })),
+    ...provide(tokens.Workers, (user) => ({
       run: (task, input, done) =>
         void ports.open<TaskEnd>(user, 'a task', ({ failure }) =>
           done(failure === undefined ? runTask(task, input) : { failure }),
         ),
-    }),
-    sockets: (user): Sockets => ({
+    })),
+    ...provide(tokens.Sockets, (user) => ({
       listen: ({ path }, listener) => {
         ports.open(user, `socket ${path}`, listener);
         return { write: noop, end: noop, close: noop };
       },
-    }),
+    })),
   };
 }
 
 /** Capabilities that need only the node's cmap and store. */
 export function internalCapabilities(map: Icmap): Capabilities {
   return {
-    configuration: (user) => configurationView(map, user),
-    files: ({ store }) => new StoredFiles(store),
-    machine: ({ store }) => storedMachine(store),
+    ...provide(tokens.Configuration, (user) => configurationView(map, user)),
+    ...provide(tokens.Files, ({ store }) => new StoredFiles(store)),
+    ...provide(tokens.MachineState, ({ store }) => storedMachine(store)),
   };
 }
 

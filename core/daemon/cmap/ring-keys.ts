@@ -5,6 +5,7 @@ import type { NumericType } from '../../services/cmap/protocol.js';
 import { MAX_CONTINUOUS_GATHER } from '../../client/protocol/node-status.js';
 import { ValueType, type StatisticsMap } from '../../services/cmap/index.js';
 import type { RingStatistics } from '../../totem/srp/statistics.js';
+import { COORDINATION_PROVIDER } from '../../host/contract/roles.js';
 
 /** Each Corosync counter, and the ring statistics whose sum it is. */
 const COUNTERS: Readonly<Record<string, readonly (keyof RingStatistics)[]>> = {
@@ -67,7 +68,7 @@ export function publishRingStatistics(statistics: StatisticsMap, node: ChoraleNo
   supply('sequencer.changes', () => ring().sequencerChanges - (base.sequencerChanges ?? 0), U64);
   supply('sequencer.retries', () => ring().sequencerRetries - (base.sequencerRetries ?? 0), U64);
   const direct = () => {
-    const service = node.host.service('coordination');
+    const service = node.host.provider(COORDINATION_PROVIDER);
     return service && durableStatusOf(service)?.direct;
   };
   supply('leader.nodeid', () => direct()?.leader ?? 0);

@@ -1,6 +1,6 @@
 import type { ChoraleNode } from '../node/node.js';
-import type { VotequorumEngine } from '../../services/votequorum/index.js';
 import { definePart, type Part } from '../parts/part.js';
+import { VOTEQUORUM } from '../../services/tokens.js';
 
 const CHECK_MS = 250;
 
@@ -17,7 +17,7 @@ export const expectedVotesPart = definePart('expected votes', (daemon): Part => 
  * the running ones, and embedded nodes have no reload that would replace them. No message is sent, so daemons keep their own count.
  */
 export function followVoters({ host, state }: ChoraleNode): void {
-  const votequorum = host.service('votequorum')?.engine as VotequorumEngine | undefined;
+  const votequorum = host.engine(VOTEQUORUM);
   // A quorum device of daemons has votes that the list does not show.
   if (state !== 'operational' || votequorum === undefined || votequorum.electorate.qdevice.votes > 0) return;
   const { votesById, expectedVotes } = votequorum.options;

@@ -6,7 +6,7 @@ import type { ServiceConnection } from '../../client/protocol/service-connection
 import type { Stopwatch } from '../../base/stopwatch.js';
 import type { Store } from '../../base/store.js';
 import type { Witness } from '../../base/witness.js';
-import { REJOIN_GUARD } from '../../host/contract/roles.js';
+import { REJOIN_GUARD, QUORUM } from '../../host/contract/roles.js';
 import type { Peer, Transport } from '../../totem/net/transport.js';
 import { formatRingId, type Configuration, type RingId, type RingTuning, type TuningLimits } from '../../base/ring.js';
 import type { LeaseStatus } from '../../totem/failure/leases.js';
@@ -15,7 +15,6 @@ import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../totem/srp/pa
 import { SingleRing } from '../../totem/srp/single-ring.js';
 import type { RingStatistics } from '../../totem/srp/statistics.js';
 import type { ServingState } from '../../totem/wire/health-report.js';
-import type { QuorumView } from '../../host/contract/plugin.js';
 import type { Capabilities } from '../../host/contract/capabilities.js';
 import type { NodeAuthority } from '../../host/authority/node-authority.js';
 import type { ClientHub } from '../../host/clients/client-hub.js';
@@ -381,7 +380,7 @@ export class ChoraleNode {
   }
 
   private servingState(): ServingState {
-    if ((this.host.service('quorum')?.engine as QuorumView | undefined)?.quorate !== true) return 'inquorate';
+    if (this.host.engine(QUORUM)?.quorate !== true) return 'inquorate';
     const durable = this.host.services.flatMap(({ running, durability }) => (running && durability?.status) || []);
     if (durable.some(({ state, canCommit }) => state === 'unavailable' || canCommit === false)) return 'blocked';
     // The members do not announce a disk that hangs, so none of them knows whether enough others work.

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { ClusterConfig } from '../config/model.js';
 import type { ClusterIdentity } from '../../client/protocol/sessions.proto.js';
+import { CLUSTER_LABEL, provide } from '../../host/contract/capabilities.js';
 import { definePurePart, type Composition, type Part } from './part.js';
 import { actionsPart } from './services.js';
 
@@ -35,5 +36,5 @@ export function clusterLabel(daemon: Composition, stateDir: string): Part {
     };
     return last.label;
   };
-  return { capabilities: { clusterLabel: () => current } };
+  return { capabilities: provide(CLUSTER_LABEL, () => current) };
 }

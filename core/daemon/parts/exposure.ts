@@ -3,6 +3,7 @@ import { exposureOf, needsEncryption } from '../config/exposure.js';
 import type { ClusterConfig } from '../config/model.js';
 import { DEPLOYMENTS } from '../../client/protocol/deployment.js';
 import { NO_KEY, type KeyStore } from '../../services/cfg/key-store.js';
+import { EXPOSURE, provide } from '../../host/contract/capabilities.js';
 import { networkPart } from './network.js';
 import { defineKey, definePart, type Composition, type Part } from './part.js';
 
@@ -40,5 +41,5 @@ function partOf(daemon: Composition, keys: () => KeyStore): ExposurePart {
     if (exposure !== undefined && carrier !== undefined && reason() === undefined)
       throw new Error(`service ${carrier.name} could not go on: with this file ${exposure}`);
   };
-  return { reason, capabilities: { exposure: () => reason }, checkReload: check, prepareReload: check };
+  return { reason, capabilities: provide(EXPOSURE, () => reason), checkReload: check, prepareReload: check };
 }

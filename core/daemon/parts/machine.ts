@@ -18,6 +18,8 @@ import { LocalMachine } from '../machine/local-machine.js';
 import { LocalPower } from '../machine/local-power.js';
 import { MachineStore } from '../machine/machine-store.js';
 import { ProcessHelper } from '../process-helper/helper.js';
+import { DISK, SNAPSHOT_DISK, provide } from '../../host/contract/capabilities.js';
+import { tokens } from '../../host/contract/tokens.js';
 import { dependencies } from './dependencies.js';
 import { networkPart, peersPart } from './network.js';
 import { definePart, definePurePart, type Part } from './part.js';
@@ -84,7 +86,7 @@ export const capabilitiesPart = definePart(
     const [{ stateDir }, { nodeId }] = [daemon.config.system, daemon.config.localNode];
     const disk = usesStateDir ? localDisks(stateDir, nodeId, ports, stateLock?.hold) : () => IDLE_DISK;
     const snapshotDisk = usesStateDir && localSnapshotDisks(stateDir, nodeId, ports, stateLock?.hold);
-    const recordDisk = usesStateDir ? localRecordDisks(stateDir, nodeId, ports) : () => IDLE_DISK;
+    const recordDisk = usesStateDir ? localRecordDisks(stateDir, nodeId, ports) : () => ({ submit: () => undefined });
     // Each change of a managed file with plugins runs the validator, and a fork would then delay the token.
     const { manageConfig } = daemon.config.system;
     if (usesStateDir && daemon.configured.some(({ request }) => manageConfig || request.plugin.urgentProcesses))
@@ -92,9 +94,9 @@ export const capabilitiesPart = definePart(
     return {
       capabilities: {
         ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper),
-        disk,
-        ...(snapshotDisk && { snapshotDisk }),
-        recordDisk,
+        ...provide(DISK, disk),
+        ...(snapshotDisk && provide(SNAPSHOT_DISK, snapshotDisk)),
+        ...provide(tokens.RecordDisk, recordDisk),
       },
     };
   },

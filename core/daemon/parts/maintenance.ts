@@ -3,9 +3,10 @@ import { messageOf } from '../../base/errors.js';
 import { provide, type CapabilityUser } from '../../host/contract/capabilities.js';
 import type { MaintenanceReply, MaintenanceRequest } from '../../client/protocol/maintenance.js';
 import { Refusal } from '../../client/protocol/refusals.js';
-import { START_CHECK, maintenanceOf, type StartCheck } from '../../services/maintenance/contract.js';
+import { START_CHECK, type StartCheck } from '../../services/maintenance/contract.js';
 import type { MaintenanceEngine } from '../../services/maintenance/engine.js';
 import { maintenancePlugin } from '../../services/maintenance/index.js';
+import { MAINTENANCE_ENGINE } from '../../services/tokens.js';
 import { unlessDisplaced } from './displaceable.js';
 import { portsPart } from './machine.js';
 import { definePurePart, type Part } from './part.js';
@@ -49,7 +50,7 @@ export const maintenancePart = definePurePart('maintenance', (daemon): Part => {
   const maintain = async (request: MaintenanceRequest, closed: AbortSignal): Promise<MaintenanceReply> => {
     const { kind, nodeId } = request;
     const { node, config } = daemon;
-    const engine = services.length > 0 && (maintenanceOf(node.host) as MaintenanceEngine | undefined);
+    const engine = node.host.runningEngine(MAINTENANCE_ENGINE);
     if (!engine) throw new Error('the maintenance service does not run on this node: see its log');
     if (![node.nodeId, ...node.members].includes(nodeId) && !config.nodes.some((one) => one.nodeId === nodeId))
       throw new Refusal('node-unknown', `there is no node ${nodeId}: see "chorale node list"`);

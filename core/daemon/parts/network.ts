@@ -7,13 +7,14 @@ import { TcpFailureDetector } from '../../totem/net/failure-detector/tcp-failure
 import { optionalNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import type { CfgEngine, KeyId } from '../../services/cfg/index.js';
-import type { CpgEngine } from '../../services/cpg/index.js';
 import { PacketWatch } from '../encryption/packet-watch.js';
 import type { NewSockets } from '../knet/knet-driver.js';
 import { LeaseThread } from '../leases/lease-thread.js';
 import { nodeOptionsOf, ringParametersOf, failureDetectorOptionsOf } from '../node-options.js';
 import { UnlistedNodes } from '../unlisted-nodes/unlisted-nodes.js';
 import { tuningLimitsOf } from '../tuning-limits.js';
+import { CFG } from '../../services/tokens.js';
+import { PROCESS_GROUPS } from '../../host/contract/roles.js';
 import { ipcKey, recorderKey, dependencies } from './dependencies.js';
 import { definePart, type Composition } from './part.js';
 
@@ -21,11 +22,11 @@ const REPORT_REUSE_MS = 250;
 
 /** Undefined once the node has left. */
 export function cfgOf({ node }: Composition): CfgEngine | undefined {
-  return node.host.service('cfg')?.engine as CfgEngine | undefined;
+  return node.host.engine(CFG);
 }
 
 export function nodesIn(group: string, { node }: Composition): number[] {
-  return (node.host.service('cpg')?.engine as CpgEngine | undefined)?.nodesOf(group) ?? [];
+  return node.host.engine(PROCESS_GROUPS)?.nodesOf(group) ?? [];
 }
 
 /**

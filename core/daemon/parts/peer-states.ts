@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerState, PeerStates } from '../../base/peer-states.js';
 import { diskDirectoryOf } from '../../base/service-disk.js';
-import type { CapabilityUser } from '../../host/contract/capabilities.js';
+import { PEER_STATES, provide, type CapabilityUser } from '../../host/contract/capabilities.js';
 import { SERVICE_NAME } from '../../host/contract/plugin.js';
 import { ANSWER_MS, queryState } from '../../totem/net/failure-detector/state-query.js';
 import { readdir } from '../../platform/file-system.js';
@@ -38,15 +38,13 @@ export const peerStatesPart = definePart(
         user.onEnd(() => services.delete(user.service));
       },
     });
-    return { capabilities: { peerStates }, stop: () => void (isStopped = true) };
+    return { capabilities: provide(PEER_STATES, peerStates), stop: () => void (isStopped = true) };
   },
   (daemon) => ({
-    capabilities: {
-      peerStates: (user): PeerStates => ({
-        ask: (_nodeId, done) => void answerPort(daemon, user, done),
-        answerWith: () => undefined,
-      }),
-    },
+    capabilities: provide(PEER_STATES, (user) => ({
+      ask: (_nodeId, done) => void answerPort(daemon, user, done),
+      answerWith: () => undefined,
+    })),
   }),
 );
 

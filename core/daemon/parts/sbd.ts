@@ -1,12 +1,12 @@
 import type { Clock } from '../../base/clock.js';
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import type { Logger } from '../../base/logger.js';
-import type { QuorumView } from '../../host/contract/plugin.js';
 import { IsolatedTransport } from '../../totem/net/isolated-transport.js';
 import type { Transport } from '../../totem/net/transport.js';
 import { findProcess } from '../../platform/find-process.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { hasHostNames } from '../../client/protocol/libqb/names.js';
+import { QUORUM } from '../../host/contract/roles.js';
 import { dependencies } from './dependencies.js';
 import { nodesIn, peersPart } from './network.js';
 import { definePart, type Part } from './part.js';
@@ -33,8 +33,7 @@ export const sbdPart = definePart('sbd', (daemon): Part => {
     limitMs: config.totem.tokenMs,
     hasController: () => nodesIn(KNOWN_GROUPS.pacemakerController, daemon).length > 0,
     // Pacemaker does nothing before its controller has connected, but other programs would start work and fence the healthy nodes.
-    mayActAlone: () =>
-      !hasPacemaker && (daemon.node.host.service('quorum')?.engine as QuorumView | undefined)?.quorate === true,
+    mayActAlone: () => !hasPacemaker && daemon.node.host.engine(QUORUM)?.quorate === true,
     clock: nodeClock,
     log: daemon.log,
   });

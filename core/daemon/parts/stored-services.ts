@@ -1,13 +1,14 @@
 import { join, resolve } from 'node:path';
 import type { Condition } from '../../base/conditions.js';
 import { attempt } from '../../base/errors.js';
-import { diskDirectoryOf, snapshotDirectoryOf, type StoredStates } from '../../base/service-disk.js';
+import { diskDirectoryOf, snapshotDirectoryOf } from '../../base/service-disk.js';
 import { SERVICE_IDS, USER_SERVICE_IDS } from '../../base/service-table.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import { leftStateWarning } from '../../host/sync/name-warnings.js';
 import { readdir } from '../../platform/file-system.js';
 import { conditionFields, conditionsIn } from '../../client/protocol/condition-views.js';
 import { StoredFiles } from '../machine/machine-store.js';
+import { STORED_STATES, provide } from '../../host/contract/capabilities.js';
 import { machinePart } from './machine.js';
 import { definePart, definePurePart, type Part } from './part.js';
 
@@ -16,28 +17,26 @@ const RECHECK_MS = 1000;
 
 /** The capability `storedStates`. It reads through the store, so that a recording has the list. */
 export const storedStatesPart = definePurePart('stored states', (daemon): Part => ({
-  capabilities: {
-    storedStates: ({ store }): StoredStates => ({
-      list: () => {
-        const stateDir = resolve(daemon.config.system.stateDir);
-        const { nodeId } = daemon.config.localNode;
-        const files = new StoredFiles(store);
-        const names = files.list(stateDir);
-        // The directory of a running node is never empty, so that means an error.
-        if (names.length === 0) return undefined;
-        const ending = (suffix: string) =>
-          names
-            .filter((name) => name.endsWith(suffix))
-            .map((name) => ({ service: name.slice(0, -suffix.length), path: join(stateDir, name) }));
-        // The directory of a snapshot outlasts its file.
-        const snapshots = ending(snapshotDirectoryOf('', nodeId)).filter(({ path }) => files.list(path).length > 0);
-        return [
-          ...ending(diskDirectoryOf('', nodeId)),
-          ...snapshots.map((snapshot) => ({ ...snapshot, isSnapshot: true as const })),
-        ];
-      },
-    }),
-  },
+  capabilities: provide(STORED_STATES, ({ store }) => ({
+    list: () => {
+      const stateDir = resolve(daemon.config.system.stateDir);
+      const { nodeId } = daemon.config.localNode;
+      const files = new StoredFiles(store);
+      const names = files.list(stateDir);
+      // The directory of a running node is never empty, so that means an error.
+      if (names.length === 0) return undefined;
+      const ending = (suffix: string) =>
+        names
+          .filter((name) => name.endsWith(suffix))
+          .map((name) => ({ service: name.slice(0, -suffix.length), path: join(stateDir, name) }));
+      // The directory of a snapshot outlasts its file.
+      const snapshots = ending(snapshotDirectoryOf('', nodeId)).filter(({ path }) => files.list(path).length > 0);
+      return [
+        ...ending(diskDirectoryOf('', nodeId)),
+        ...snapshots.map((snapshot) => ({ ...snapshot, isSnapshot: true as const })),
+      ];
+    },
+  })),
 }));
 
 /**

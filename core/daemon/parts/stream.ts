@@ -3,7 +3,6 @@ import { checkResources, descriptorLimit } from '../ipc/admission.js';
 import { authorize } from '../ipc/authorization.js';
 import { StreamServer, type StreamAccess } from '../ipc/stream/server.js';
 import { optionalNative, type NativeAddon } from '../../platform/native.js';
-import { SESSIONS } from '../../client/protocol/sessions.js';
 import { prepareDirectory } from '../../client/protocol/socket-path.js';
 import { streamPath } from '../../client/protocol/stream.js';
 import { accessRules } from './access.js';
@@ -39,7 +38,7 @@ function accessOf(daemon: Composition, native: NativeAddon): StreamAccess {
   const [rules, limit] = [accessRules(daemon), descriptorLimit()];
   // The other services trust a client's pid, or control the host.
   const hasSessions = (service: string): boolean =>
-    hub.hasSessions(service) || host.isReserved(service) || SESSIONS in (host.service(service)?.engine ?? {});
+    hub.hasSessions(service) || host.isReserved(service) || host.service(service)?.hasSessions === true;
   return {
     identify: (descriptor) => native.socketPeer(descriptor),
     admit: (service, peer, descriptor) => {

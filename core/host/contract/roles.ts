@@ -9,6 +9,7 @@ import type { Departure, DepartureAnswer, ServiceAnswer } from './departure.js';
 import type { QuorumView } from './plugin.js';
 import type { Client } from './client-handling.js';
 import { capability, role } from './tokens.js';
+import type { Upgrade } from './durability.js';
 
 /** The quorum service, which has the provider's last decision. */
 export interface QuorumService extends QuorumView {
@@ -120,3 +121,14 @@ export interface LeaseGuard {
   readonly obstacleToLeases: string | undefined;
 }
 export const LEASE_GUARD = role<LeaseGuard>('LeaseGuard');
+
+/** The service that stores deployments. A user's plugin may have its name, so the name does not identify it. */
+export const DEPLOYMENT_STORE = role<{ readonly deployedNames: readonly string[] }>('DeploymentStore');
+
+/** The service that serves `connect()`. The statistics show its leader, and operators accept a loss under its name. */
+export const COORDINATION_PROVIDER = role<object>('CoordinationProvider');
+
+/** The engine of a defined service. It has no token, because its manifest belongs to a user and has no module. */
+export interface Upgradable {
+  readonly upgrade: Upgrade;
+}

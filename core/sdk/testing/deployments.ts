@@ -7,6 +7,7 @@ import { DEPLOYMENT_ENGINE } from '../../features/coordination/deployment/token.
 import { engineModule } from '../../host/contract/engine-module.js';
 import type { Plugin, PluginContext } from '../../host/contract/plugin.js';
 import { DEFINITION } from '../../client/protocol/sessions.js';
+import { DEPLOYMENT_STORE } from '../../host/contract/roles.js';
 import type { SimulatedCluster } from './cluster.js';
 import type { ServiceCode } from './service-code.js';
 
@@ -43,7 +44,7 @@ export class SimulatedDeployments {
     const node = { host, refusalOf: () => undefined };
     // The option `capabilities` would make each step of the simulation wait for the event loop.
     const module = engineModule({
-      provides: [DEPLOYMENT_ENGINE],
+      provides: [DEPLOYMENT_ENGINE, DEPLOYMENT_STORE],
       create: (context) => new DeploymentEngine(context, node, this.effectsOf(context)),
     });
     return { ...deploymentPlugin(node), requires: [], module };

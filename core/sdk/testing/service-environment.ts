@@ -1,10 +1,10 @@
 /* eslint-disable @typescript-eslint/no-explicit-any -- a test without type annotations must compile */
 import type { Clock } from '../../base/clock.js';
 import { HeapPool } from '../../features/coordination/budget/heap-pool.js';
-import { SERVICE_ENVIRONMENT, type ServiceEnvironment } from '../../features/coordination/defined/environment.js';
+import { SERVICE_ENVIRONMENT } from '../../features/coordination/defined/environment.js';
 import { own } from '../../features/coordination/protocol/defined.js';
 import type { Effect, EffectContext } from '../../features/coordination/protocol/effect.js';
-import type { Capabilities } from '../../host/contract/capabilities.js';
+import { provide, type Capabilities } from '../../host/contract/capabilities.js';
 
 export interface SimulatedEffectContext extends EffectContext {
   /** The node that runs the effect. */
@@ -38,14 +38,12 @@ export class SimulatedEnvironment {
 
   capabilitiesOf(nodeId: number): Capabilities {
     const heap = new HeapPool();
-    return {
-      [SERVICE_ENVIRONMENT]: (user): ServiceEnvironment => ({
-        settings: () => own(this.options.settings, user.service),
-        shareHeap: (engine) => heap.join(engine, user),
-        wrapEffects: (clock) => (name, run) =>
-          this.options.effects === undefined ? run : this.replacement(user.service, name, nodeId, clock),
-      }),
-    };
+    return provide(SERVICE_ENVIRONMENT, (user) => ({
+      settings: () => own(this.options.settings, user.service),
+      shareHeap: (engine) => heap.join(engine, user),
+      wrapEffects: (clock) => (name, run) =>
+        this.options.effects === undefined ? run : this.replacement(user.service, name, nodeId, clock),
+    }));
   }
 
   /** A misspelt name must not let a test call the real system. */

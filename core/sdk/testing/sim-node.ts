@@ -1,13 +1,21 @@
 import { SEVERITIES, type Logger, type Severity } from '../../base/logger.js';
-import { runTask, type Workers } from '../../base/workers.js';
+import { runTask } from '../../base/workers.js';
 import { PLUGIN_BUG } from '../../host/contract/errors.js';
 import { ChoraleNode, type NodeBindings } from '../../daemon/node/node.js';
-import type { Capabilities } from '../../host/contract/capabilities.js';
+import {
+  DISK,
+  SNAPSHOT_DISK,
+  replicaObserverToken,
+  provide,
+  type Capabilities,
+} from '../../host/contract/capabilities.js';
 import type { NodeOptions } from '../../daemon/node/node-options.js';
 import type { LoadRequest } from '../../host/loading/plugin-instance.js';
 import { nameUncaughtErrors } from '../../host/loading/stray-errors.js';
 import { WriteBehindStore } from '../../host/write-behind-store.js';
 import type { Transport } from '../../totem/net/transport.js';
+import { tokens } from '../../host/contract/tokens.js';
+import type { ReplicaObserver } from '../../replication/observer.js';
 import type { CopyChecks } from './copies/checks.js';
 import type { NodeObserver, ProcessInfo } from './observer.js';
 import type { Random } from './random.js';
@@ -141,20 +149,23 @@ export class SimNode {
       store: new WriteBehindStore(this.disk, clock, this.loggerOf('MAIN')),
       loggerOf: (subsystem) => this.loggerOf(subsystem),
       capabilities: {
-        workers: (user): Workers => ({
+        ...provide(tokens.Workers, (user) => ({
           // Each task takes a millisecond of virtual time.
           run: (task, input, done) => clock.timer(() => user.run('a task', () => done(runTask(task, input)))).start(1),
-        }),
-        disk: (user) => this.disk.volume.diskOf(user, clock),
-        snapshotDisk: (user) => this.disk.volume.diskOf({ ...user, service: user.service + SNAPSHOT_SUFFIX }, clock),
-        recordDisk: (user) => this.disk.records.diskOf(user, clock),
-        replicaObserver: (user) =>
+        })),
+        ...provide(DISK, (user) => this.disk.volume.diskOf(user, clock)),
+        ...provide(SNAPSHOT_DISK, (user) =>
+          this.disk.volume.diskOf({ ...user, service: user.service + SNAPSHOT_SUFFIX }, clock),
+        ),
+        ...provide(tokens.RecordDisk, (user) => this.disk.records.diskOf(user, clock)),
+        ...provide(replicaObserverToken<ReplicaObserver | undefined>(), (user) =>
           copyChecks?.observerOf(
             this.nodeId,
             this.position,
             user,
             () => this.node?.host.service(user.service)?.plugin.version ?? '',
           ),
+        ),
       },
       ...host,
     };

@@ -240,7 +240,7 @@ export class CpgEngine implements ServiceEngine {
     return checkPacemaker(this.nodesOf(KNOWN_GROUPS.pacemakerController), departure);
   }
 
-  dump(): unknown {
+  dump() {
     const { membership } = this;
     return {
       ring: membership.completed,

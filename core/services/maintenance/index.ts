@@ -4,6 +4,7 @@ import type { Plugin } from '../../host/contract/plugin.js';
 import { STOP_COORDINATOR } from '../../host/contract/roles.js';
 import type { PluginHost } from '../../host/loading/plugin-host.js';
 import { corePlugin } from '../core-plugin.js';
+import { MAINTENANCE_ENGINE } from '../tokens.js';
 import { MAINTAINER, MAINTENANCE, START_CHECK } from './contract.js';
 import { MaintenanceEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
@@ -14,7 +15,7 @@ export function maintenancePlugin(host: () => PluginHost, checksStart = false): 
     monitoring,
     module: engineModule({
       uses: { startCheck: onlyIf(checksStart, START_CHECK) },
-      provides: [MAINTAINER, STOP_COORDINATOR],
+      provides: [MAINTAINER, MAINTENANCE_ENGINE, STOP_COORDINATOR],
       create: (context, { startCheck }) => new MaintenanceEngine(context, host, startCheck),
     }),
   });

@@ -19,6 +19,7 @@ import type {
 import type { Overview } from '../../../client/protocol/overview.js';
 import { packageVersion } from '../../../platform/version.js';
 import { releaseOf } from '../../../services/tuning/index.js';
+import { CPG } from '../../../services/tokens.js';
 import { durableView } from './durable-views.js';
 import { LinkHistory } from './link-history.js';
 import { healthView, linkViews, type KnetPaths } from './link-views.js';
@@ -63,7 +64,7 @@ const DROPPED = [
 /** The used part of CPG's state dump. */
 interface CpgDump {
   readonly processes: readonly { readonly nodeId: number; readonly group: string }[];
-  readonly connections: readonly { readonly client: number; readonly group?: string }[];
+  readonly connections: readonly { readonly client: number; readonly group: string | undefined }[];
 }
 
 /** Collects the data of `chorale status` and `chorale top`, without side effects on the node. */
@@ -182,8 +183,7 @@ export class NodeOverview {
   }
 
   private cpg(): CpgDump {
-    const service = this.dependencies.node.host.service('cpg');
-    return (service?.engine?.dump?.() as CpgDump | undefined) ?? { processes: [], connections: [] };
+    return this.dependencies.node.host.engine(CPG)?.dump() ?? { processes: [], connections: [] };
   }
 
   /** The clients of services, without control connections. */

@@ -7,6 +7,8 @@ import type { HostedService } from '../../../host/hosted-service.js';
 import { conditionFields } from '../../../client/protocol/condition-views.js';
 import type { PluginView } from '../../../client/protocol/control.proto.js';
 import { NODE } from '../../../client/protocol/node-conditions.js';
+import type { ServiceEngine } from '../../../host/contract/service-engine.js';
+import type { ReplicatedEngine } from '../../../replication/replicated-engine.js';
 import { durableSection } from './durable-views.js';
 import { copiesOf } from './memory-views.js';
 import { outageConditions, workloadViews } from './workload-views.js';
@@ -43,7 +45,9 @@ export function pluginViews(services: readonly HostedService[]): PluginView[] {
 
 /** The warnings of `requireQuorum`. The bundled plugins report them through their hooks, for which a user's has no API. */
 function quorumConditionsOf({ id, running, engine }: HostedService): readonly Condition[] {
-  return (running && isThirdPartyId(id) && (engine as { quorumConditions?: Condition[] }).quorumConditions) || [];
+  // A user's plugin has no token, and may extend the class of another copy of the SDK.
+  const replica: ServiceEngine & Partial<Pick<ReplicatedEngine<unknown>, 'quorumConditions'>> = engine;
+  return (running && isThirdPartyId(id) && replica.quorumConditions) || [];
 }
 
 function viewOf(service: HostedService): PluginView {

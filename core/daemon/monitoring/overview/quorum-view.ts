@@ -1,15 +1,16 @@
 import type { QuorumConfig } from '../../config/model.js';
 import type { ChoraleNode } from '../../node/node.js';
 import type { NodeView, QuorumView } from '../../../client/protocol/control.proto.js';
-import type { QuorumEngine } from '../../../services/quorum/engine.js';
 import { VotequorumEngine } from '../../../services/votequorum/engine.js';
 import { NodeFlag, flagNames } from '../../../services/votequorum/protocol.js';
+import { QUORUM } from '../../../host/contract/roles.js';
+import { VOTEQUORUM } from '../../../services/tokens.js';
 
 /** Quorum as the node's own services see it. */
 export function quorumView(node: ChoraleNode, { provider }: QuorumConfig): QuorumView {
   const votequorum = votequorumOf(node);
   if (votequorum === undefined) {
-    const quorate = (node.host.service('quorum')?.engine as QuorumEngine | undefined)?.quorate ?? false;
+    const quorate = node.host.engine(QUORUM)?.quorate ?? false;
     const none = { needed: 0, totalVotes: 0, expectedVotes: 0, highestExpected: 0, waitingForAll: false };
     return { provider, quorate, ...none, flags: quorate ? ['Quorate'] : [] };
   }
@@ -48,6 +49,7 @@ export function votesOf(node: ChoraleNode, nodeId: number): Pick<NodeView, 'vote
 
 /** Looked up each time, because a restart of the service replaces its engine. */
 function votequorumOf(node: ChoraleNode): VotequorumEngine | undefined {
-  const engine = node.host.service('votequorum')?.engine;
+  const engine = node.host.engine(VOTEQUORUM);
+  // On a satellite the token names the observer, which counts no votes.
   return engine instanceof VotequorumEngine ? engine : undefined;
 }

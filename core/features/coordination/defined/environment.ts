@@ -1,11 +1,11 @@
 import type { Clock } from '../../../base/clock.js';
 import type { PluginContext, PluginSettings } from '../../../host/contract/plugin.js';
 import type { HeapUser, HeapView } from '../budget/heap-pool.js';
+import { serviceEnvironmentToken } from '../../../host/contract/capabilities.js';
 import type { WrapEffect } from './effects/host.js';
 import type { Thread, ThreadListener } from './thread.js';
 
-/** The name of the capability. */
-export const SERVICE_ENVIRONMENT = 'serviceEnvironment';
+export const SERVICE_ENVIRONMENT = serviceEnvironmentToken<ServiceEnvironment>();
 
 /** A defined service's view of its daemon or simulator. A node that a program has composed has none. */
 export interface ServiceEnvironment {
@@ -22,5 +22,5 @@ export interface ServiceEnvironment {
 }
 
 export function environmentOf(context: PluginContext): ServiceEnvironment | undefined {
-  return context[SERVICE_ENVIRONMENT] as ServiceEnvironment | undefined;
+  return context.serviceEnvironment as ServiceEnvironment | undefined;
 }

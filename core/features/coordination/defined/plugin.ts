@@ -1,6 +1,7 @@
 import { definePlugin, type Plugin } from '../../../host/contract/plugin.js';
 import { DEFINITION } from '../../../client/protocol/sessions.js';
 import { capabilityNameOf } from '../../../host/contract/tokens.js';
+import type { Upgradable } from '../../../host/contract/roles.js';
 import { DefinedEngine } from './engine.js';
 import { monitoringOf } from './monitoring.js';
 import { SERVICE_THREADS, type Code } from './thread.js';
@@ -16,7 +17,7 @@ export function pluginOf<C extends Code>(code: C): Plugin & { readonly [DEFINITI
     sdk: 1,
     service: { id, name },
     ...('open' in code && { requires: [capabilityNameOf(SERVICE_THREADS)!] }),
-    create: (context) => new DefinedEngine(context, code),
+    create: (context) => new DefinedEngine(context, code) satisfies Upgradable,
     monitoring: monitoringOf(name),
   });
   return Object.freeze(Object.defineProperty({ ...manifest, [DEFINITION]: code }, ONLY_DEFINITION, { value: true }));

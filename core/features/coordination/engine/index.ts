@@ -2,7 +2,7 @@ import { BUDGET_BYTES, MAP_BUDGET } from '../../../base/budget-settings.js';
 import { withWarnings } from '../../../base/conditions.js';
 import { engineModule } from '../../../host/contract/engine-module.js';
 import { definePlugin, type Plugin, type PluginContext } from '../../../host/contract/plugin.js';
-import { VOTER_STORE } from '../../../host/contract/roles.js';
+import { VOTER_STORE, COORDINATION_PROVIDER } from '../../../host/contract/roles.js';
 import { logRulesOf, nodesWithoutBudget } from '../../../migrations/log-rules/epoch-rules.js';
 import { COORDINATION_SERVICE } from '../protocol/service.js';
 import { DURABLE } from '../../../replication/durable/mode.js';
@@ -85,7 +85,7 @@ export function coordinationPlugin(nodes: NodeLookup = () => undefined): Plugin 
     service: COORDINATION_SERVICE,
     ringExtensions: ['contact'],
     module: engineModule({
-      provides: [COORDINATION, VOTER_STORE, TOPIC_SERVICE],
+      provides: [COORDINATION, COORDINATION_PROVIDER, VOTER_STORE, TOPIC_SERVICE],
       create: (context) => createEngine(context, nodes),
     }),
     monitoring: {

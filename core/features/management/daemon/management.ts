@@ -3,7 +3,7 @@ import type { ManageReplies, ManageRequest } from '../../../client/protocol/mana
 import { Refusal } from '../../../client/protocol/refusals.js';
 import { provide } from '../../../host/contract/capabilities.js';
 import { MANAGED_CONFIG, codeOf, refused, type Outcome, type Request } from '../engine/contract.js';
-import { managementPlugin } from '../engine/index.js';
+import { managementPlugin, MANAGER } from '../engine/index.js';
 import { isChorale } from '../../../services/tuning/index.js';
 import { keyIdOf, withSecret } from '../../../daemon/encryption/secret.js';
 import { dependencies } from '../../../daemon/parts/dependencies.js';
@@ -125,7 +125,7 @@ class Management {
   }
 
   private async request(request: Request, caller?: Caller): Promise<Outcome> {
-    if (this.daemon.node.host.service('management')?.running === true) return this.config.request(request, caller);
+    if (this.daemon.node.host.runningEngine(MANAGER) !== undefined) return this.config.request(request, caller);
     return refused('services-not-ready', 'the management service does not run: see the log, and restart the daemon');
   }
 

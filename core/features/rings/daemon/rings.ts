@@ -17,7 +17,7 @@ import { responseMessage } from '../../../client/protocol/client-message.js';
 import { RingsView } from '../../../client/protocol/control.proto.js';
 import { RINGS } from '../protocol/conditions.js';
 import { RINGS_SERVICE, RingsRequest } from '../protocol/rings.js';
-import { widePlugin, type WideEngine } from '../wide/index.js';
+import { widePlugin, WIDE, type WideEngine } from '../wide/index.js';
 import { RING_LINKS, type RingLinks } from '../wide/links.js';
 import { WIDE_LIST, type ListHost } from '../wide/list.js';
 import { requireKey } from '../../../daemon/node-transport.js';
@@ -252,7 +252,7 @@ class Rings {
   }
 
   private get wide(): WideEngine | undefined {
-    return this.daemon.node.host.service('wide')?.engine as WideEngine | undefined;
+    return this.daemon.node.host.engine(WIDE);
   }
 
   private get remembered(): string[] {

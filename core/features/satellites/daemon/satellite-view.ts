@@ -1,14 +1,16 @@
 import { formatRingId } from '../../../base/ring.js';
 import type { ChoraleNode } from '../../../daemon/node/node.js';
 import type { Overview } from '../../../client/protocol/overview.js';
-import { SatelliteEngine, SatellitesEngine, type SatelliteStatus } from '../engine/index.js';
+import type { SatelliteStatus } from '../engine/index.js';
 import { flagNames } from '../../../services/votequorum/index.js';
+import { SATELLITE, SATELLITE_PARENT } from '../engine/tokens.js';
 
 /** Adds satellite information to the overview. A satellite shows its parent's ring instead of its own single-node ring. */
 export function withSatellites(node: ChoraleNode, overview: Overview): Overview {
-  const engine = node.host.service('satellites')?.engine;
-  if (engine instanceof SatellitesEngine) return { ...overview, satellites: engine.counts };
-  return engine instanceof SatelliteEngine ? satelliteOverview(overview, engine.status) : overview;
+  const parent = node.host.engine(SATELLITE_PARENT);
+  if (parent !== undefined) return { ...overview, satellites: parent.counts };
+  const satellite = node.host.engine(SATELLITE);
+  return satellite === undefined ? overview : satelliteOverview(overview, satellite.status);
 }
 
 function satelliteOverview(overview: Overview, picture: SatelliteStatus): Overview {

@@ -3,9 +3,10 @@ import { provide } from '../../../host/contract/capabilities.js';
 import { loadNative } from '../../../platform/native.js';
 import type { Plugin } from '../../../host/contract/plugin.js';
 import type { LinkTimes, SatelliteLinks, ServerRules } from '../server/messages.js';
-import { SATELLITE_LINKS, SatellitesEngine, satellitesPlugin } from '../engine/index.js';
+import { SATELLITE_LINKS, satellitesPlugin } from '../engine/index.js';
 import { isChorale } from '../../../services/tuning/index.js';
 import { requireKey } from '../../../daemon/node-transport.js';
+import { SATELLITE_PARENT } from '../engine/tokens.js';
 import { withSatellites } from './satellite-view.js';
 import { rulesOf, ServerThread } from './server-thread.js';
 import { portsPart } from '../../../daemon/parts/machine.js';
@@ -25,10 +26,7 @@ export const satelliteServerPart = definePart(
         open: (listener) => server.open(user, listener),
       })),
       extendOverview: (overview) => withSatellites(daemon.node, overview),
-      conditions: () => {
-        const engine = daemon.node.host.service('satellites')?.engine;
-        return engine instanceof SatellitesEngine ? engine.conflicts.conditions : [];
-      },
+      conditions: () => daemon.node.host.engine(SATELLITE_PARENT)?.conflicts.conditions ?? [],
       keyFilesChanged: () => server.setRules(rulesOf(daemon.config.satellites!)),
       prepareReload: (next) => next.satellites && rulesOf(next.satellites),
       commitReload: (_next, rules) => rules && server.setRules(rules),

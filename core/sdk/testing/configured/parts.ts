@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { messageOf } from '../../../base/errors.js';
-import type { PeerStates } from '../../../base/peer-states.js';
 import { type StoredStates, diskDirectoryOf, snapshotDirectoryOf } from '../../../base/service-disk.js';
 import type { Encryption } from '../../../daemon/config/encryption.js';
 import type { ClusterConfig } from '../../../daemon/config/model.js';
@@ -33,6 +32,8 @@ import { ringNode } from '../../../roles/ring-node.js';
 import { KeyIds, NO_KEY } from '../../../services/cfg/key-store.js';
 import { LeaseTable } from '../../../totem/failure/lease-table.js';
 import { SimProcessHelper } from '../machine/process-helper.js';
+import { provide, PEER_STATES, STORED_STATES, createCapability } from '../../../host/contract/capabilities.js';
+import { tokens } from '../../../host/contract/tokens.js';
 import { configFilesOf } from './config-files.js';
 import type { SimDaemon } from './daemon.js';
 
@@ -138,7 +139,7 @@ function capabilities({ map, process, host: { machine } }: SimDaemon): Part {
       ...internalCapabilities(map),
       ...process.capabilities,
       ...machine.capabilities(),
-      processes: helper.capability,
+      ...provide(tokens.Processes, helper.capability),
     },
   };
 }
@@ -149,14 +150,14 @@ function serviceEnvironment(daemon: SimDaemon): Part {
   return {
     capabilities: {
       ...ofTest,
-      [SERVICE_ENVIRONMENT]: (user): ServiceEnvironment => {
-        const simulated = ofTest[SERVICE_ENVIRONMENT]!(user) as ServiceEnvironment;
+      ...provide(SERVICE_ENVIRONMENT, (user) => {
+        const simulated = createCapability(ofTest, SERVICE_ENVIRONMENT, user)!;
         const settings: ServiceEnvironment['settings'] = () => {
           const [written, given] = [daemon.config.serviceSettings?.[user.service], simulated.settings()];
           return written && given ? { ...written, ...given } : (written ?? given);
         };
         return { ...simulated, settings };
-      },
+      }),
     },
   };
 }
@@ -194,18 +195,16 @@ class FileValidation extends Validation {
 function peerStates(daemon: SimDaemon): Part {
   const { host, stateSources, process } = daemon;
   return {
-    capabilities: {
-      peerStates: (user): PeerStates => ({
-        answerWith: (hasState) => {
-          stateSources.set(user.service, hasState);
-          user.onEnd(() => stateSources.delete(user.service));
-        },
-        ask: (nodeId, done) => {
-          const answer = (): void => done(host.reach(nodeId)?.stateFor(daemon.node.nodeId, user.service) ?? 'down');
-          process.clock.timer(() => user.run("another node's answer", answer)).start(QUERY_MS);
-        },
-      }),
-    },
+    capabilities: provide(PEER_STATES, (user) => ({
+      answerWith: (hasState) => {
+        stateSources.set(user.service, hasState);
+        user.onEnd(() => stateSources.delete(user.service));
+      },
+      ask: (nodeId, done) => {
+        const answer = (): void => done(host.reach(nodeId)?.stateFor(daemon.node.nodeId, user.service) ?? 'down');
+        process.clock.timer(() => user.run("another node's answer", answer)).start(QUERY_MS);
+      },
+    })),
   };
 }
 
@@ -222,5 +221,5 @@ function storedStates(daemon: SimDaemon): Part {
       isSnapshot: true as const,
     })),
   ];
-  return { capabilities: { storedStates: (): StoredStates => ({ list }) } };
+  return { capabilities: provide(STORED_STATES, () => ({ list })) };
 }

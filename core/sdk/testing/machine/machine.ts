@@ -1,14 +1,12 @@
 import { basename, dirname, resolve } from 'node:path';
 import type { Clock } from '../../../base/clock.js';
-import type { Files } from '../../../base/files.js';
-import type { Machine } from '../../../base/machine.js';
-import type { Power } from '../../../base/power.js';
-import type { Capabilities } from '../../../host/contract/capabilities.js';
+import { provide, type Capabilities } from '../../../host/contract/capabilities.js';
 import { SIMULATED_EPOCH_MS } from '../../../host/contract/plugin-machine.js';
 import { SimulatedProcess } from '../processes.js';
 import type { ProcessCommand, ProcessEvent } from '../../../base/processes.js';
 import type { SimDisk } from '../sim-disk.js';
 import { SimulatedSockets } from '../sockets.js';
+import { tokens } from '../../../host/contract/tokens.js';
 import type { SimulatedMachine } from './types.js';
 import { SimulatedWatchdog } from './watchdog.js';
 
@@ -148,27 +146,27 @@ export class SimMachine implements SimulatedMachine {
   capabilities(): Capabilities {
     const { clock } = this;
     return {
-      files: (): Files => ({
+      ...provide(tokens.Files, () => ({
         configuration: this.configurationPath,
         read: (path) => this.readFile(path),
         list: (directory) => this.list(directory),
         variable: () => undefined,
-      }),
-      machine: (): Machine => ({
+      })),
+      ...provide(tokens.MachineState, () => ({
         memoryUsedPercent: () => 0,
         load15: () => 0,
         monotonicNs: () => BigInt(Math.round(clock.now() * 1e6)),
         epochMs: () => SIMULATED_EPOCH_MS + Math.floor(clock.now()),
         userId: () => 0,
         processName: (pid) => basename(this.processes.find((one) => one.pid === pid)?.command.program ?? ''),
-      }),
-      power: (user): Power => ({
+      })),
+      ...provide(tokens.Power, (user) => ({
         ...this.watchdog.capability(user),
         // A node cannot end inside a call of one of its engines.
         restartMachine: () => this.after(0, () => this.control.reset()),
         powerOff: () => this.after(0, () => this.control.powerOff()),
-      }),
-      sockets: this.sockets.capability,
+      })),
+      ...provide(tokens.Sockets, this.sockets.capability),
     };
   }
 

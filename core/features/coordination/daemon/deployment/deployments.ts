@@ -1,19 +1,21 @@
 import { join } from 'node:path';
 import { messageOf } from '../../../../base/errors.js';
-import { diskDirectoryOf, type ServiceDisk } from '../../../../base/service-disk.js';
-import { DEPLOYMENTS_SERVICE_ID, SERVICE_IDS } from '../../../../base/service-table.js';
+import { diskDirectoryOf } from '../../../../base/service-disk.js';
+import { SERVICE_IDS } from '../../../../base/service-table.js';
 import { capabilitiesPart, portsPart } from '../../../../daemon/parts/machine.js';
 import type { Composition } from '../../../../daemon/parts/part.js';
 import { recorderPart } from '../../../../daemon/parts/recorder.js';
-import type { CapabilityUser } from '../../../../host/contract/capabilities.js';
+import { DISK, createCapability, type CapabilityUser } from '../../../../host/contract/capabilities.js';
 import type { HostedService } from '../../../../host/hosted-service.js';
 import { syncDirectory } from '../../../../platform/durable-file.js';
 import { remove } from '../../../../platform/file-system.js';
-import { DEPLOYMENTS, type DeploymentCommand } from '../../../../client/protocol/deployment.js';
+import type { DeploymentCommand } from '../../../../client/protocol/deployment.js';
 import type { DeploymentActions, DeploymentNode } from '../../deployment/contract.js';
 import type { Progress } from '../../deployment/coordinator.js';
 import type { DeploymentEngine } from '../../deployment/engine.js';
 import { deploymentPlugin } from '../../deployment/plugin.js';
+import { DEPLOYMENT_STORE } from '../../../../host/contract/roles.js';
+import { DEPLOYMENT_ENGINE } from '../../deployment/token.js';
 import { Bundles } from './bundles.js';
 import { Requests } from './requests.js';
 
@@ -34,12 +36,11 @@ export class Deployments implements DeploymentNode {
   }
 
   get hosted(): HostedService | undefined {
-    const hosted = this.host().service(DEPLOYMENTS);
-    return hosted?.id === DEPLOYMENTS_SERVICE_ID ? hosted : undefined;
+    return this.host().provider(DEPLOYMENT_STORE);
   }
 
   get engine(): DeploymentEngine | undefined {
-    return this.hosted?.engine as DeploymentEngine | undefined;
+    return this.hosted?.role(DEPLOYMENT_ENGINE);
   }
 
   host() {
@@ -97,7 +98,7 @@ export class Deployments implements DeploymentNode {
         }),
       deleteState: (service, done) => {
         const { stateDir } = daemon.config.system;
-        const disk = daemon.get(capabilitiesPart).capabilities!['disk']!({ ...user, service }) as ServiceDisk;
+        const disk = createCapability(daemon.get(capabilitiesPart).capabilities, DISK, { ...user, service })!;
         // This waits for the last writes of the service, which would create the directory again.
         disk.submit({ op: 'list' }, () =>
           report('the deletion of a state', done, async () => {

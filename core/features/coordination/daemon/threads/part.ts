@@ -36,5 +36,5 @@ function partOf(daemon: Composition, open: OpenThread): Part {
     shareHeap: (engine) => heap.join(engine, user),
     record: (open, listener) => capability(user)({ open }, listener),
   });
-  return { capabilities: { ...provide(SERVICE_THREADS, capability), [SERVICE_ENVIRONMENT]: environment } };
+  return { capabilities: { ...provide(SERVICE_THREADS, capability), ...provide(SERVICE_ENVIRONMENT, environment) } };
 }

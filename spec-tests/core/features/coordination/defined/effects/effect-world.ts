@@ -11,6 +11,7 @@ import { maintenancePlugin } from '../../../../../../core/services/maintenance/i
 import { Random } from '../../../../../../core/sdk/testing/random.js';
 import { Deployer } from '../../deployment/simulated.js';
 import { ClusterRun, QUICK_RING } from '../../../../../system/sim/cluster-run.js';
+import { provide } from '../../../../../../core/host/contract/capabilities.js';
 
 export const SETTINGS = { password_from_file: '/password', password: 'hunter2' };
 
@@ -63,7 +64,7 @@ export class EffectWorld extends ClusterRun {
       ],
       capabilities: (node) => ({
         ...this.deployer.capabilitiesOf(node),
-        [SERVICE_ENVIRONMENT]: () => this.environmentOf(node),
+        ...provide(SERVICE_ENVIRONMENT, () => this.environmentOf(node)),
       }),
     });
   }
