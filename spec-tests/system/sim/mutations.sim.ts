@@ -8,8 +8,25 @@ import { Control, searchAll } from '../../support/mutations/search.js';
 /** Seeds tried for a mutation that its own seed does not show any more. */
 const MAX_SEEDS = 60;
 
-/** CI has time for the first mutation of every sixth list. */
-const SAMPLE_EVERY = 6;
+/** CI has time only for the first mutation of these lists, whose scenarios are short. */
+const SAMPLE = [
+  'core/features/coordination/session',
+  'core/features/rings/wide/rings',
+  'core/features/satellites/slow-satellite',
+  'core/host/causal',
+  'core/host/identity/pin',
+  'core/replication/durable/durable',
+  'core/services/confdb/confdb',
+  'core/totem/srp/token',
+  'plugins/ais/wrap',
+  'plugins/amf/stack',
+  'plugins/cman/slow-disk',
+  'plugins/fence/search/search',
+  'plugins/rgmanager/tree',
+  'system/access/access',
+  'system/sim/failover',
+  'system/sim/ring',
+].map((name) => `spec-tests/${name}.mutations.ts`);
 
 /** `npm run verify` asks for all mutations of a changed source or list. */
 const CHANGED = process.env['CHORALE_MUTATED_FILE'];
@@ -19,8 +36,7 @@ describe('the checker', function () {
   const control = new Control();
   after(() => control.stop());
 
-  const all = mutationLists();
-  const lists = CHANGED ? listsAffectedBy(CHANGED, all) : all.filter((_, at) => LONG || at % SAMPLE_EVERY === 0);
+  const lists = CHANGED ? listsAffectedBy(CHANGED, mutationLists()) : LONG ? mutationLists() : SAMPLE;
   for (const list of lists) {
     it(`finds the mutations of ${list}`, async () => {
       const wanted = (await mutationsIn(list)).filter(({ file, index }) =>
