@@ -63,8 +63,10 @@ export { every } from '../host/contract/engine-module.js';
 export {
   ADMINISTERED,
   CLUSTER_PORTS,
+  DELAYED_CALLS,
   DEVICE_VOTES,
   LEASE_GUARD,
+  LOCKED_WRITES,
   MISSED_CHANGES,
   PROCESS_GROUPS,
   PROGRAM_USERS,
@@ -73,3 +75,13 @@ export {
   REJOIN_GUARD,
   UNLOAD_GUARD,
 } from '../host/contract/roles.js';
+export type {
+  DelayedCalls,
+  LockedWrites,
+  ProcessGroups,
+  QuorumForecast,
+  QuorumService,
+} from '../host/contract/roles.js';
+export { role } from '../host/contract/tokens.js';
+export type { CmapEngine } from '../services/cmap/engine.js';
+export { CMAP } from '../services/tokens.js';

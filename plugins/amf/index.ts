@@ -4,15 +4,15 @@
  *
  * @packageDocumentation
  */
-import { definePlugin, engineModule, moduleFile } from 'chorale/sdk/engine';
-import { ADMINISTERED, PROGRAM_USERS } from 'chorale/sdk/internal';
+import { definePlugin, engineModule, moduleFile, optional, tokens } from 'chorale/sdk/engine';
+import { ADMINISTERED, CMAP, DELAYED_CALLS, PROGRAM_USERS, every } from 'chorale/sdk/internal';
 import { problemsOfInitial } from './configuration/initial.js';
 import { nodeReferences } from './configuration/node-references.js';
 import { AmfEngine } from './engine.js';
 import { losses } from './losses.js';
 import { monitoring } from './monitoring.js';
 import { SERVICE } from './protocol.js';
-import { storePlugin } from './storage/store.js';
+import { AMF_STORE, storePlugin } from './storage/store.js';
 
 export * from './client.js';
 export { runComponent } from './component.js';
@@ -27,14 +27,28 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  requires: ['files', 'machine', 'power', 'processes', 'recordDisk', 'workers'],
   auxiliaries: [storePlugin],
   check: ({ files, settings }) => problemsOfInitial(files, settings),
   hostCheck: moduleFile('./cli/host-check.js', import.meta.url),
   nodeReferences,
   ringExtensions: ['membershipHints', 'contact'],
   losses,
-  module: engineModule({ provides: [ADMINISTERED, PROGRAM_USERS], create: (context) => new AmfEngine(context) }),
+  module: engineModule({
+    uses: {
+      files: tokens.Files,
+      machineState: tokens.MachineState,
+      power: tokens.Power,
+      processes: tokens.Processes,
+      recordDisk: tokens.RecordDisk,
+      workers: tokens.Workers,
+      cmap: optional(CMAP),
+      fencing: optional(tokens.Fencing),
+      store: optional(AMF_STORE),
+      calledServices: every(DELAYED_CALLS),
+    },
+    provides: [ADMINISTERED, PROGRAM_USERS],
+    create: (context, uses) => new AmfEngine(context, uses),
+  }),
   commands: { amf: moduleFile('./cli/index.js', import.meta.url) },
   monitoring,
 });

@@ -11,8 +11,8 @@ import {
 import { readAgentMetadata } from 'chorale/sdk/internal';
 import type { Clock, Files, PluginContext, Processes, ReplyTo, Timer } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
+import type { CorosyncConf } from './corosync-conf.js';
 import type { AgentFindings, Check, Inspect, Inspected, NodeFindings } from './messages.proto.js';
-import { isRecording } from './nodelist.js';
 import { NOT_ISOLATED, withReadOnly } from './read-only.js';
 import type { OwnFile } from './storage/own-file.js';
 
@@ -22,6 +22,9 @@ export const PROBE_MS = 45_000;
 const ANSWER_MS = 60_000;
 
 interface Dependencies {
+  readonly conf: CorosyncConf;
+  readonly files: Files;
+  readonly processes: Processes;
   readonly ownFile: OwnFile;
   members(): readonly number[];
   isLocal(owner: string): boolean;
@@ -50,7 +53,7 @@ export class Inspection {
     private readonly context: PluginContext,
     private readonly dependencies: Dependencies,
   ) {
-    this.runner = new AgentRunner(context.capability<Processes>('processes'), context.clock);
+    this.runner = new AgentRunner(dependencies.processes, context.clock);
   }
 
   /** Throws an SaError for an invalid name. */
@@ -118,10 +121,10 @@ export class Inspection {
   }
 
   private get ownFindings(): Omit<NodeFindings, 'agents' | 'objections' | 'doubts'> {
-    const { context } = this;
-    const file = this.dependencies.ownFile.current?.file;
-    const hasSection = file === context.capability<Files>('files').configuration;
-    return { node: context.machine.name, ...(file && { file }), hasSection, isRecording: isRecording(context) };
+    const { conf, files, ownFile } = this.dependencies;
+    const file = ownFile.current?.file;
+    const hasSection = file === files.configuration;
+    return { node: this.context.machine.name, ...(file && { file }), hasSection, isRecording: conf.isRecording };
   }
 
   private check(agent: ResourceAgent, check: Check, done: (result: CheckResult) => void): void {
@@ -129,7 +132,7 @@ export class Inspection {
     const { hosts, isProbe } = check;
     const isHost = hosts.includes(machine.name) || hosts.includes(`${nodeId}`);
     if (isHost === isProbe) return done({});
-    runCheck(this.context.capability<Processes>('processes'), this.context.clock, agent, check, done);
+    runCheck(this.dependencies.processes, this.context.clock, agent, check, done);
   }
 }
 

@@ -16,7 +16,10 @@ export class Permission implements QuorumView {
   /** The time at which the process helper kills the components. */
   deadlineMs = Infinity;
 
-  constructor(private readonly context: PluginContext) {
+  constructor(
+    private readonly context: PluginContext,
+    private readonly fencing: () => Fencing | undefined,
+  ) {
     this.authority = authorityOf(context);
   }
 
@@ -35,7 +38,7 @@ export class Permission implements QuorumView {
 
   /** A side that has only waited for its startup fencing has done none. */
   get isProvisional(): boolean {
-    return this.context.service?.<Fencing>('fence')?.isProvisional === true;
+    return this.fencing()?.isProvisional === true;
   }
 
   /** This node may begin to serve, and may activate work that no absent node has had. */

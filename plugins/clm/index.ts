@@ -4,7 +4,8 @@
  *
  * @packageDocumentation
  */
-import { definePlugin } from 'chorale/sdk/engine';
+import { definePlugin, engineModule } from 'chorale/sdk/engine';
+import { DELAYED_CALLS } from 'chorale/sdk/internal';
 import { ClmEngine } from './engine.js';
 import { SERVICE } from './protocol.js';
 
@@ -16,5 +17,5 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  create: (context) => new ClmEngine(context),
+  module: engineModule({ provides: [DELAYED_CALLS], create: (context) => new ClmEngine(context) }),
 });

@@ -60,6 +60,15 @@ const RUN_DIRECTORY = '/var/run';
 /** The destination when there is no multicast address. */
 const BROADCAST = Uint8Array.of(255, 255, 255, 255);
 
+interface CmanUses {
+  readonly control: NodeControl;
+  readonly keys: ConfigurationView;
+  readonly machineState: Machine;
+  readonly seat: QuorumSeat;
+  readonly sockets: Sockets;
+  readonly clusterConf: ClusterConf;
+}
+
 /** cman: membership and quorum, and the libcman interface to both for the Red Hat cluster suite's programs. */
 export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts {
   readonly id = SERVICE.id;
@@ -98,19 +107,18 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
 
   constructor(
     private readonly context: PluginContext,
-    private readonly clusterConf: ClusterConf,
+    private readonly uses: CmanUses,
   ) {
     const { clock, log, machine, nodeId, ring } = context;
-    this.control = context.capability<NodeControl>('cfg');
-    this.keys = context.capability<ConfigurationView>('configuration');
+    this.control = uses.control;
+    this.keys = uses.keys;
     this.configuration = readConfiguration(this.keys, this.tokenMs);
     this.link = new RingLink(ring);
     const nowUs = (): bigint => machine.epochNs() / 1000n;
     const send = (body: Uint8Array, target?: number): void => this.link.send(body, target);
-    const seat = context.capability<QuorumSeat>('quorum');
     this.membership = new Membership(nodeId, machine.name, this.configuration, nowUs() / 1_000_000n, log, {
       send,
-      decide: (report) => seat.decide(report),
+      decide: (report) => uses.seat.decide(report),
       stateChanged: () => this.notify(eventPacket(Reason.STATE_CHANGE, Number(this.membership.isQuorate))),
       isOutdated: (version) => this.catchUp(version),
       end: (cause) => this.end(cause),
@@ -164,13 +172,13 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   start(): void {
     const { log, settings } = this.context;
     const directory = settings['run_dir'] ?? RUN_DIRECTORY;
-    const sockets = this.context.capability<Sockets>('sockets');
+    const { sockets } = this.uses;
     servePrograms(sockets, directory, log, {
       opened: (program) => void this.programs.add(program),
       asked: (program, request) => this.commands.do(program, request),
       closed: (program) => this.gone(program),
     });
-    serveCcs(sockets, `${directory}/chorale-ccs`, () => this.clusterConf.read(), log);
+    serveCcs(sockets, `${directory}/chorale-ccs`, () => this.uses.clusterConf.read(), log);
   }
 
   checkDeparture(departure: Departure): DepartureAnswer {
@@ -248,7 +256,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   }
 
   clientConnected(client: Client): void {
-    const mayCommand = isPrivileged(client.uid, this.context.capability<Machine>('machine'));
+    const mayCommand = isPrivileged(client.uid, this.uses.machineState);
     const program = new Program(
       mayCommand,
       true,

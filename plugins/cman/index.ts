@@ -4,10 +4,11 @@
  *
  * @packageDocumentation
  */
-import { definePlugin, moduleFile } from 'chorale/sdk/engine';
+import { definePlugin, engineModule, moduleFile, tokens, type ConfigurationView } from 'chorale/sdk/engine';
+import { CLUSTER_PORTS, DEVICE_VOTES, QUORUM_PROVIDER } from 'chorale/sdk/internal';
 import { CmanClient } from './client.js';
-import { SERVICE } from './engine.js';
-import { cmanModule } from './module.js';
+import { CmanEngine, SERVICE } from './engine.js';
+import { documentOf } from './model/document-of.js';
 
 export * from './client.js';
 
@@ -17,10 +18,25 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  requires: ['cfg', 'configuration', 'machine', 'quorum', 'sockets'],
   ringExtensions: ['membershipHints'],
   provides: ['cluster-conf'],
-  module: cmanModule,
+  module: engineModule({
+    // The engine serves libccs from the same `ClusterConf` that other plugins get.
+    bindings: ({ bind }) =>
+      void bind(tokens.ClusterConf)
+        .toResolvedValue((keys: ConfigurationView) => ({ read: () => documentOf(keys) }), [tokens.Configuration])
+        .inSingletonScope(),
+    uses: {
+      control: tokens.NodeControl,
+      keys: tokens.Configuration,
+      machineState: tokens.MachineState,
+      seat: tokens.QuorumSeat,
+      sockets: tokens.Sockets,
+      clusterConf: tokens.ClusterConf,
+    },
+    provides: [QUORUM_PROVIDER, DEVICE_VOTES, CLUSTER_PORTS],
+    create: (context, uses) => new CmanEngine(context, uses),
+  }),
   client: (connection) => new CmanClient(connection),
   commands: {
     cman: moduleFile('./cli/index.js', import.meta.url),

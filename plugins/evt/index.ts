@@ -4,7 +4,8 @@
  *
  * @packageDocumentation
  */
-import { definePlugin, withWarnings, type PluginMonitoring } from 'chorale/sdk/engine';
+import { definePlugin, engineModule, withWarnings, type PluginMonitoring } from 'chorale/sdk/engine';
+import { DELAYED_CALLS, LOCKED_WRITES } from 'chorale/sdk/internal';
 import { EvtEngine } from './engine.js';
 import { SERVICE } from './protocol.js';
 
@@ -21,6 +22,6 @@ export default definePlugin({
   sdk: 1,
   service: SERVICE,
   ringExtensions: ['safeDelivery'],
-  create: (context) => new EvtEngine(context),
+  module: engineModule({ provides: [DELAYED_CALLS, LOCKED_WRITES], create: (context) => new EvtEngine(context) }),
   monitoring,
 });

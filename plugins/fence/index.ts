@@ -4,8 +4,16 @@
  *
  * @packageDocumentation
  */
-import { definePlugin, engineModule, moduleFile, tokens } from 'chorale/sdk/engine';
-import { ADMINISTERED, LEASE_GUARD, REJOIN_GUARD, UNLOAD_GUARD } from 'chorale/sdk/internal';
+import { definePlugin, engineModule, moduleFile, optional, tokens } from 'chorale/sdk/engine';
+import {
+  ADMINISTERED,
+  LEASE_GUARD,
+  PROCESS_GROUPS,
+  QUORUM,
+  QUORUM_PROVIDER,
+  REJOIN_GUARD,
+  UNLOAD_GUARD,
+} from 'chorale/sdk/internal';
 import { sourceOf } from './configuration/source.js';
 import { FenceEngine } from './engine.js';
 import { losses } from './losses.js';
@@ -24,15 +32,25 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  requires: ['configuration', 'files', 'machine', 'power', 'processes', 'sockets'],
   ringExtensions: ['contact'],
   urgentProcesses: true,
   module: engineModule({
+    uses: {
+      configuration: tokens.Configuration,
+      files: tokens.Files,
+      machineState: tokens.MachineState,
+      power: tokens.Power,
+      processes: tokens.Processes,
+      sockets: tokens.Sockets,
+      quorumService: optional(QUORUM),
+      quorumProvider: optional(QUORUM_PROVIDER),
+      processGroups: optional(PROCESS_GROUPS),
+    },
     provides: [tokens.Fencing, ADMINISTERED, UNLOAD_GUARD, REJOIN_GUARD, LEASE_GUARD],
-    create: (context) => {
-      if (context.service?.<{ hasProvider: boolean }>('quorum')?.hasProvider === false) throw new Error(NO_PROVIDER);
-      refuseBesideFenced(context);
-      return new FenceEngine(context, sourceOf(context.capability('configuration')));
+    create: (context, uses) => {
+      if (uses.quorumService()?.hasProvider === false) throw new Error(NO_PROVIDER);
+      refuseBesideFenced(context.settings, uses);
+      return new FenceEngine(context, sourceOf(uses.configuration), uses);
     },
   }),
   hostCheck: moduleFile('./cli/host-check.js', import.meta.url),

@@ -4,7 +4,8 @@
  *
  * @packageDocumentation
  */
-import { definePlugin } from 'chorale/sdk/engine';
+import { definePlugin, engineModule } from 'chorale/sdk/engine';
+import { DELAYED_CALLS, LOCKED_WRITES, every } from 'chorale/sdk/internal';
 import { LckEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
 import { SERVICE } from './protocol.js';
@@ -17,7 +18,11 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  create: (context) => new LckEngine(context),
+  module: engineModule({
+    uses: { protectedServices: every(LOCKED_WRITES) },
+    provides: [DELAYED_CALLS],
+    create: (context, { protectedServices }) => new LckEngine(context, protectedServices),
+  }),
   losses: ({ resources }: LckEngine, next) =>
     next !== undefined || resources.size === 0 ? [] : [`service lck has lock resources in use (${resources.size})`],
   monitoring,

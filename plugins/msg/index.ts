@@ -4,7 +4,8 @@
  *
  * @packageDocumentation
  */
-import { definePlugin } from 'chorale/sdk/engine';
+import { definePlugin, engineModule } from 'chorale/sdk/engine';
+import { DELAYED_CALLS, LOCKED_WRITES } from 'chorale/sdk/internal';
 import { MsgEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
 import { SERVICE } from './protocol.js';
@@ -18,6 +19,6 @@ export default definePlugin({
   sdk: 1,
   service: SERVICE,
   ringExtensions: ['safeDelivery'],
-  create: (context) => new MsgEngine(context),
+  module: engineModule({ provides: [DELAYED_CALLS, LOCKED_WRITES], create: (context) => new MsgEngine(context) }),
   monitoring,
 });

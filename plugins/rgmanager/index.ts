@@ -8,11 +8,13 @@ import {
   definePlugin,
   engineModule,
   moduleFile,
+  optional,
+  tokens,
   type Files,
   type PluginContext,
   type Processes,
 } from 'chorale/sdk/engine';
-import { ADMINISTERED, MISSED_CHANGES } from 'chorale/sdk/internal';
+import { ADMINISTERED, CLUSTER_PORTS, MISSED_CHANGES } from 'chorale/sdk/internal';
 import { FollowedAgents } from './agents/followed-agents.js';
 import { InstalledAgents } from './agents/installed.js';
 import { loadConfiguration } from './configuration/load.js';
@@ -26,9 +28,8 @@ import { refuseBesideOriginal } from './original.js';
 
 export * from './client.js';
 
-function environmentOf(context: PluginContext): Environment {
+function environmentOf(context: PluginContext, processes: Processes, files: Files): Environment {
   const { clock, log, store } = context;
-  const [processes, files] = [context.capability<Processes>('processes'), context.capability<Files>('files')];
   const host = { processes, files, clock, log, store };
   return {
     load: (keys, done) => {
@@ -52,13 +53,24 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  requires: ['configuration', 'files', 'machine', 'power', 'processes', 'recordDisk', 'sockets'],
   ringExtensions: ['membershipHints', 'safeDelivery'],
   module: engineModule({
+    uses: {
+      configuration: tokens.Configuration,
+      files: tokens.Files,
+      machineState: tokens.MachineState,
+      power: tokens.Power,
+      processes: tokens.Processes,
+      recordDisk: tokens.RecordDisk,
+      sockets: tokens.Sockets,
+      fencing: optional(tokens.Fencing),
+      nodeControl: optional(tokens.NodeControl),
+      clusterPorts: optional(CLUSTER_PORTS),
+    },
     provides: [ADMINISTERED, MISSED_CHANGES],
-    create: (context) => {
-      refuseBesideOriginal(context);
-      return new ManagerEngine(context, environmentOf(context));
+    create: (context, uses) => {
+      refuseBesideOriginal(context.settings, uses.files, uses.machineState);
+      return new ManagerEngine(context, environmentOf(context, uses.processes, uses.files), uses);
     },
   }),
   hostCheck: moduleFile('./cli/host-check.js', import.meta.url),

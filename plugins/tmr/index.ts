@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-import { definePlugin } from 'chorale/sdk/engine';
+import { definePlugin, engineModule } from 'chorale/sdk/engine';
 import { TmrEngine } from './engine.js';
 import { SERVICE } from './protocol.js';
 
@@ -16,5 +16,5 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  create: (context) => new TmrEngine(context),
+  module: engineModule({ create: (context) => new TmrEngine(context) }),
 });

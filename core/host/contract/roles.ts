@@ -58,7 +58,10 @@ export interface StopPeers {
 export const STOP_COORDINATOR = role<{ readonly stopPeers: StopPeers }>('StopCoordinator');
 
 /** A quorum provider that can tell whether the other nodes keep their quorum. */
-export const QUORUM_PROVIDER = role<{ checkDeparture(departure: Departure): DepartureAnswer }>('QuorumProvider');
+export interface QuorumForecast {
+  checkDeparture(departure: Departure): DepartureAnswer;
+}
+export const QUORUM_PROVIDER = role<QuorumForecast>('QuorumProvider');
 
 export interface DeviceVotes {
   /** The remaining members need a vote that each knows only for itself, so this node's answer says nothing about them. */
@@ -132,3 +135,17 @@ export const COORDINATION_PROVIDER = role<object>('CoordinationProvider');
 export interface Upgradable {
   readonly upgrade: Upgrade;
 }
+
+/** A service whose state a program may protect with a lock of another service. */
+export interface LockedWrites {
+  /** The process of this client has lost a lock, so its present clients of this service may no longer write. */
+  refuseWritesOfProcess(holder: Client): void;
+}
+export const LOCKED_WRITES = role<LockedWrites>('LockedWrites');
+
+/** A service that supervised programs call. A program that waits for it must not fail its health check. */
+export interface DelayedCalls {
+  /** Requests wait, because the service transfers its state. */
+  readonly isTransferring: boolean;
+}
+export const DELAYED_CALLS = role<DelayedCalls>('DelayedCalls');

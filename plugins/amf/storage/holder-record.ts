@@ -1,6 +1,6 @@
 import type { PluginContext } from 'chorale/sdk/engine';
+import type { CorosyncConf } from '../corosync-conf.js';
 import type { Holder } from '../messages.proto.js';
-import { nodelistOf } from '../nodelist.js';
 
 /**
  * The other nodes that may have resources active, as this node last knew it. After a restart, the replicated state lacks them. Any ring
@@ -10,7 +10,10 @@ export class HolderRecord {
   private readonly key: string;
   private known: readonly Holder[] | undefined;
 
-  constructor(private readonly context: PluginContext) {
+  constructor(
+    private readonly context: PluginContext,
+    private readonly conf: CorosyncConf,
+  ) {
     this.key = `node${context.nodeId}.holders`;
   }
 
@@ -41,6 +44,6 @@ export class HolderRecord {
     } catch {
       // Any node may have them.
     }
-    return [...nodelistOf(context)].map(([node, host]) => ({ node, host }));
+    return [...this.conf.nodelist].map(([node, host]) => ({ node, host }));
   }
 }

@@ -6,14 +6,17 @@ import { hasMaskedPassword } from '../configuration/masks.js';
 import { isPublicDigest } from '../configuration/outline.js';
 import { isPlain, parsed } from '../configuration/sections.js';
 import { digestOf, formatOf, withoutOtherSections } from '../configuration/text.js';
+import type { CorosyncConf } from '../corosync-conf.js';
 import type { ConfigurationText } from '../messages.proto.js';
-import { configVersionOf, nodelistOf } from '../nodelist.js';
 
 export interface OwnText extends ConfigurationText {
   readonly digest: string;
 }
 
 interface Dependencies {
+  readonly conf: CorosyncConf;
+  readonly files: Files;
+  readonly workers: Workers;
   /** `done` gets the problem, if there is one. */
   check(source: ConfigurationText, done: (problem: string | undefined) => void): void;
   /** Whether texts are identified by their public digests, as on a ring without a key. */
@@ -29,7 +32,6 @@ export class OwnFile {
   /** Set if a push or a reload has changed the section. */
   pushed: { readonly changesNodes: boolean } | undefined;
   readonly upgraded: UpgradedFile;
-  private readonly files: Files;
   private readonly clusterName: string;
   private latest: OwnText | undefined;
   private isBeingChecked = true;
@@ -42,7 +44,6 @@ export class OwnFile {
     private readonly context: PluginContext,
     private readonly dependencies: Dependencies,
   ) {
-    this.files = context.capability<Files>('files');
     this.upgraded = new UpgradedFile(context);
     this.clusterName = String(context.configuration?.get('totem.cluster_name') ?? '');
   }
@@ -78,12 +79,12 @@ export class OwnFile {
   poll(): void {
     const { seen, valid } = this;
     if (valid !== undefined && this.dependencies.usesPublicDigests()) this.hash(valid);
-    const running = configVersionOf(this.context);
+    const running = this.dependencies.conf.version;
     if (seen !== undefined && running <= seen.version) return;
     // During the trial of a push, the daemon runs a version that is not on the disk, and may yet be rolled back.
-    const version = running === 0n ? 0n : (versionOnDisk(this.files) ?? running);
+    const version = running === 0n ? 0n : (versionOnDisk(this.dependencies.files) ?? running);
     if (seen !== undefined && version < running) return;
-    this.seen = { version, nodes: [...nodelistOf(this.context).keys()].join() };
+    this.seen = { version, nodes: [...this.dependencies.conf.nodelist.keys()].join() };
     let found: OwnText | undefined;
     try {
       found = this.read();
@@ -92,7 +93,7 @@ export class OwnFile {
       if (seen === undefined) this.dependencies.rejected((error as Error).message);
     }
     if (seen === undefined) return this.check(found);
-    if (found?.file !== this.files.configuration || found.digest === this.latest?.digest) return;
+    if (found?.file !== this.dependencies.files.configuration || found.digest === this.latest?.digest) return;
     this.pushed = { changesNodes: seen.nodes !== this.seen.nodes };
     this.check(found);
   }
@@ -106,17 +107,15 @@ export class OwnFile {
   }
 
   private hash({ digest, text }: OwnText): void {
-    const { publicDigests, context, clusterName } = this;
+    const { publicDigests, clusterName } = this;
     if (publicDigests.has(digest)) return;
     publicDigests.set(digest, undefined);
-    context
-      .capability<Workers>('workers')
-      .run(digestTask, { text: withoutOtherSections(text), clusterName }, (result) => {
-        // The next poll tries again.
-        if ('failure' in result) return void publicDigests.delete(digest);
-        publicDigests.set(digest, result.output);
-        this.dependencies.changed();
-      });
+    this.dependencies.workers.run(digestTask, { text: withoutOtherSections(text), clusterName }, (result) => {
+      // The next poll tries again.
+      if ('failure' in result) return void publicDigests.delete(digest);
+      publicDigests.set(digest, result.output);
+      this.dependencies.changed();
+    });
   }
 
   private check(found: OwnText | undefined): void {
@@ -134,16 +133,16 @@ export class OwnFile {
   }
 
   private spellingOf(file: string): Spelling {
-    const text = this.files.read(file) ?? '';
-    const isTranscoded = this.files.isTranscoded?.(file) === true;
+    const text = this.dependencies.files.read(file) ?? '';
+    const isTranscoded = this.dependencies.files.isTranscoded?.(file) === true;
     return { isTranscoded, ...(formatOf(text) === 'sections' && { sections: { text, isPlain: isPlain(text) } }) };
   }
 
   private read(): OwnText | undefined {
-    const found = readInitial(this.files, this.context.settings);
+    const found = readInitial(this.dependencies.files, this.context.settings);
     if (found === undefined) return undefined;
     const own = withoutOtherSections(found.text);
-    const text = found.file === this.files.configuration ? own : found.text;
+    const text = found.file === this.dependencies.files.configuration ? own : found.text;
     return { file: found.file, text, digest: digestOf(own) };
   }
 }

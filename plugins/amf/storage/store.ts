@@ -1,5 +1,5 @@
-import { DURABLE } from 'chorale/sdk/internal';
-import { DurableEngine, definePlugin, type Availability, type PluginContext } from 'chorale/sdk/engine';
+import { DURABLE, role } from 'chorale/sdk/internal';
+import { DurableEngine, definePlugin, engineModule, type Availability, type PluginContext } from 'chorale/sdk/engine';
 import { Nothing, SERVICE_IDS, SaError, jsonCodec, ordered } from 'chorale/sdk/library';
 import { StoredText } from '../messages.proto.js';
 import { hasQuotes, isSameStamp, type DefinitionRecord, type Stamp } from './definition.js';
@@ -124,10 +124,12 @@ function tagged(tag: number, body: Uint8Array): Uint8Array {
   return bytes;
 }
 
+export const AMF_STORE = role<AmfStore>('AmfStore');
+
 export const storePlugin = definePlugin({
   name: 'amf_store',
   version: '1.0.0',
   sdk: 1,
   service: STORE,
-  create: (context) => new AmfStore(context),
+  module: engineModule({ provides: [AMF_STORE], create: (context) => new AmfStore(context) }),
 });

@@ -1,7 +1,6 @@
 import { History } from 'chorale/sdk/internal';
 import type { Application, Component, Unit } from '../model/entities.js';
 import { workersOf } from '../model/work-state.js';
-import { nodelistOf } from '../nodelist.js';
 import { Operations } from '../protocol.js';
 import { isWanted } from '../outages.js';
 import type { Replica } from '../replica.js';
@@ -165,8 +164,7 @@ export class ApplicationHistory {
     if (!this.replica.context.quorum.quorate) return isPresent ? `${name} ${LOST_QUORUM}` : undefined;
     if (node.departs) return `${name} ${DEPARTED}`;
     const fenced = [...this.replica.state().leftovers.nodes].filter(([, { isFenced }]) => isFenced);
-    if (fenced.some(([id]) => node.isOn(id, nodelistOf(this.replica.context).get(id) ?? '')))
-      return `${name} was fenced`;
+    if (fenced.some(([id]) => node.isOn(id, this.replica.conf.nodelist.get(id) ?? ''))) return `${name} was fenced`;
     if (!isPresent) return `${name} has left the cluster`;
     if (unit.isNodeDisabled || node.state.reboots) return `a recovery has escalated to all of ${name}`;
     if (unit.components.some((one) => one.state.unclean)) return `${name} has lost quorum, or its daemon has restarted`;

@@ -1,19 +1,18 @@
-import type { PluginContext, ServiceEngine } from 'chorale/sdk/engine';
+import type { QuorumForecast } from 'chorale/sdk/internal';
 import type { Domain } from './domain.js';
 
-const QUORUM_PROVIDERS = ['votequorum', 'cman'];
-
 /** Why the others would lack quorum if this member were fenced too. The quorum provider answers, so it holds for each of its rules. */
-export function quorumObstacle(context: PluginContext, domain: Domain, nodeId: number): string | undefined {
-  return obstacleWithout(context, [...lostMembers(domain), nodeId]);
+export function quorumObstacle(
+  provider: QuorumForecast | undefined,
+  domain: Domain,
+  nodeId: number,
+): string | undefined {
+  return obstacleWithout(provider, [...lostMembers(domain), nodeId]);
 }
 
 /** Why the ring would lack quorum if these nodes failed. */
-export function obstacleWithout(context: PluginContext, nodes: readonly number[]): string | undefined {
-  const provider = QUORUM_PROVIDERS.map((name) => context.service?.<ServiceEngine>(name)).find(
-    (one) => one?.checkDeparture,
-  );
-  return provider?.checkDeparture!({ kind: 'failure', nodes }).obstacle;
+export function obstacleWithout(provider: QuorumForecast | undefined, nodes: readonly number[]): string | undefined {
+  return provider?.checkDeparture({ kind: 'failure', nodes }).obstacle;
 }
 
 /** The facts on which `quorumObstacle` rests. Two nodes may each ask for a fencing at once, of which quorum allows only one. */

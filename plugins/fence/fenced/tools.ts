@@ -3,15 +3,14 @@ import {
   listenForRequests,
   type ListenOptions,
   type ListeningSocket,
-  type Machine,
   type PluginContext,
-  type Sockets,
 } from 'chorale/sdk/engine';
 import type { ConfiguredNode } from '../configuration/types.js';
 import type { LocalNode } from '../node/local-node.js';
 import { NodeOperations } from '../protocol.js';
 import { runDirectoryOf } from '../node/other-fencers.js';
 import type { OperationServer } from '../server.js';
+import type { FenceUses } from '../uses.js';
 import { Command, replyTo, requestIn, type Request } from './protocol.js';
 
 const MAX_LINE_LENGTH = 256;
@@ -22,6 +21,7 @@ export class FencedTools {
 
   constructor(
     private readonly context: PluginContext,
+    private readonly uses: Pick<FenceUses, 'machineState' | 'sockets'>,
     private readonly local: LocalNode,
     private readonly server: Pick<OperationServer, 'command'>,
   ) {}
@@ -30,7 +30,7 @@ export class FencedTools {
     const { context, local } = this;
     const prefix = context.settings['socket_prefix'] ?? 'fenced';
     // "fence_tool join" checks the lock, and it keeps the original fenced from starting.
-    const lockFile = `${runDirectoryOf(context)}/fenced.pid`;
+    const lockFile = `${runDirectoryOf(context.settings)}/fenced.pid`;
     this.listen({ path: `@${prefix}_sock`, lockFile }, (request, uid) => void this.act(request, uid));
     this.listen({ path: `@${prefix}_query_sock` }, (request) =>
       replyTo(request, local.status, local.domain?.state.history ?? []),
@@ -43,7 +43,7 @@ export class FencedTools {
     const isStuck = local.domain?.state.cases.some(
       ([nodeId, one]) => one.failures > 0 || local.executor.waitMsOf(nodeId, one) === Infinity,
     );
-    const { overridePath = `${runDirectoryOf(context)}/cluster/fenced_override` } = local.configuration;
+    const { overridePath = `${runDirectoryOf(context.settings)}/cluster/fenced_override` } = local.configuration;
     const path = context.quorum.quorate && isStuck === true ? overridePath : undefined;
     if (path === this.fifo?.path) return;
     this.fifo?.socket.close();
@@ -52,7 +52,7 @@ export class FencedTools {
 
   /** Reports a failure of the lock, and goes on without it. */
   private listen(options: ListenOptions, answer: (request: Request, uid?: number) => Uint8Array | undefined): void {
-    const socket = listenForRequests(this.sockets, {
+    const socket = listenForRequests(this.uses.sockets, {
       ...options,
       exactLength: true,
       identify: true,
@@ -73,7 +73,7 @@ export class FencedTools {
   private act({ command, name }: Request, uid: number | undefined): void {
     const { context, local } = this;
     // An abstract socket has no file mode, and fenced lets every user declare a node fenced.
-    if (!isPrivileged(uid, context.capability<Machine>('machine')))
+    if (!isPrivileged(uid, this.uses.machineState))
       return context.log.log('warning', `user ${uid} may not use fence_tool or fence_node: run them as root`);
     if (command === Command.JOIN) local.join();
     if (command === Command.LEAVE) local.leave();
@@ -84,7 +84,7 @@ export class FencedTools {
 
   private openFifo(path: string): ListeningSocket {
     const decoder = new TextDecoder();
-    return this.sockets.listen({ path, fifo: true }, (event) => {
+    return this.uses.sockets.listen({ path, fifo: true }, (event) => {
       if (event.kind === 'failed')
         this.context.log.log('warning', `fence_ack_manual cannot be used: ${event.why}. Use "chorale fence ack"`);
       if (event.kind !== 'received') return;
@@ -120,9 +120,5 @@ export class FencedTools {
     const quoted = JSON.stringify(given.slice(0, MAX_LINE_LENGTH));
     this.context.log.log('warning', `${tool} is ignored: ${quoted} is not the name of one node in the configuration`);
     return undefined;
-  }
-
-  private get sockets(): Sockets {
-    return this.context.capability<Sockets>('sockets');
   }
 }

@@ -1,5 +1,5 @@
-import { KNOWN_GROUPS } from 'chorale/sdk/internal';
-import type { PluginContext, Timer } from 'chorale/sdk/engine';
+import { KNOWN_GROUPS, type ProcessGroups } from 'chorale/sdk/internal';
+import type { Timer } from 'chorale/sdk/engine';
 import type { Dependencies } from './dependencies.js';
 import { nodesIn } from './other-fencers.js';
 import type { OwnWork } from './own-work.js';
@@ -17,7 +17,7 @@ export class DlmWatch {
 
   constructor(
     private readonly dependencies: Dependencies,
-    private readonly context: PluginContext,
+    private readonly processGroups: () => ProcessGroups | undefined,
     private readonly work: OwnWork,
   ) {
     this.timer = dependencies.clock.timer(() => this.update());
@@ -39,6 +39,6 @@ export class DlmWatch {
   }
 
   private get isInUse(): boolean {
-    return nodesIn(KNOWN_GROUPS.dlm, this.context).length > 0 || this.work.hasKernelState;
+    return nodesIn(KNOWN_GROUPS.dlm, this.processGroups()).length > 0 || this.work.hasKernelState;
   }
 }

@@ -1,11 +1,4 @@
-import {
-  ringExtension,
-  type Files,
-  type PluginContext,
-  type Power,
-  type Processes,
-  type Timer,
-} from 'chorale/sdk/engine';
+import { ringExtension, type PluginContext, type Timer } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
 import { Admission } from './admission.js';
 import { Agents } from '../agents/agents.js';
@@ -26,6 +19,7 @@ import { hasRivalPair, liveQuorumWarnings } from '../quorum-warnings.js';
 import type { OperationServer } from '../server.js';
 import type { DomainState } from '../domain/state.js';
 import { statusOf, type FenceStatus } from '../status.js';
+import type { FenceUses } from '../uses.js';
 import { Unfencing, type Situation } from '../fabric/unfencing.js';
 import { WatchdogPeers } from '../watchdog/watchdog-peers.js';
 import { WatchdogQuorum } from '../watchdog/watchdog-quorum.js';
@@ -80,6 +74,7 @@ export class LocalNode {
 
   constructor(
     private readonly context: PluginContext,
+    private readonly uses: Omit<FenceUses, 'machineState' | 'sockets'>,
     private readonly source: ConfigurationSource,
     private readonly replica: Replica,
   ) {
@@ -87,7 +82,7 @@ export class LocalNode {
     const { command } = replica;
     this.configuration = source.read();
     const configuration = (): FenceConfiguration => this.configuration;
-    const agents = new Agents(context.capability<Processes>('processes'), clock, () => configuration().agentTimeoutMs);
+    const agents = new Agents(uses.processes, clock, () => configuration().agentTimeoutMs);
     const contact = ringExtension(context.ring, 'contact');
     const inventory = new Inventory(clock);
     const changed = (): void => this.update();
@@ -101,13 +96,13 @@ export class LocalNode {
       store: context.store,
       epochMs: replica.epochMs,
       watchdogMs: () => this.watchdog.configuredMs,
-      isQuorateWithout: (nodes) => obstacleWithout(context, nodes) === undefined,
+      isQuorateWithout: (nodes) => obstacleWithout(uses.quorumProvider(), nodes) === undefined,
       awaitsPeer: (peer) => this.awaitsPeer(peer),
       switched: (peer) => (hasRivalPair(context) ? this.lastRun.fenced(peer) : undefined),
       rules: () => context.cluster?.rules(),
     });
-    this.work = new OwnWork(context);
-    this.dlm = new DlmWatch(common, context, this.work);
+    this.work = new OwnWork(context, uses.files);
+    this.dlm = new DlmWatch(common, uses.processGroups, this.work);
     this.unfencing = new Unfencing({
       ...common,
       work: this.work,
@@ -124,10 +119,10 @@ export class LocalNode {
       send: (domain, report) => this.executor.confirm(domain, report),
     });
     this.monitor = new DeviceMonitor({ ...common, errorOf: (name) => replica.state().deviceErrors.get(name) ?? '' });
-    const rule = new WatchdogQuorum(context, () => this.domain);
+    const rule = new WatchdogQuorum(context, uses.quorumService, () => this.domain);
     this.watchdog = new SelfFencing({
       ...common,
-      power: context.capability<Power>('power'),
+      power: uses.power,
       rule,
       peers: new WatchdogPeers(context, () => this.domain),
       isQuorateMember: () => this.isSettled && quorum.quorate && this.isListed,
@@ -161,7 +156,7 @@ export class LocalNode {
   announce(): Announcement {
     this.isAnnounced = true;
     const { hasKernelState } = this.work;
-    const bootId = attempt(() => this.context.capability<Files>('files').read(BOOT_ID))?.trim() ?? '';
+    const bootId = attempt(() => this.uses.files.read(BOOT_ID))?.trim() ?? '';
     const past = {
       served: this.hasServed,
       followsGracefulStop: this.lastRun.wasGraceful,
@@ -184,7 +179,7 @@ export class LocalNode {
       isPortClosed: this.unfencing.isClosed,
       watchdog: this.watchdog.status,
       quorumWarnings: liveQuorumWarnings(context, configuration, this.inventory),
-      otherFencers: otherFencersOf(context),
+      otherFencers: otherFencersOf(this.uses.processGroups()),
       waitMsOf: (victim, one) => this.executor.waitMsOf(victim, one),
       startWaitOf: (victim, one) => this.executor.delays.startWaitOf(victim, one),
       times: this.executor.times,

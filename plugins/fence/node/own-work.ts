@@ -5,11 +5,13 @@ const KERNEL_STATE = ['/sys/kernel/dlm', '/sys/fs/gfs', '/sys/fs/gfs2'];
 
 /** The work on this node that would outlive its daemon. */
 export class OwnWork {
-  constructor(private readonly context: PluginContext) {}
+  constructor(
+    private readonly context: Pick<PluginContext, 'localWork'>,
+    private readonly files: Files,
+  ) {}
 
   get hasKernelState(): boolean {
-    const files = this.context.capability<Files>('files');
-    return KERNEL_STATE.some((directory) => (files.list?.(directory) ?? []).length > 0);
+    return KERNEL_STATE.some((directory) => (this.files.list?.(directory) ?? []).length > 0);
   }
 
   /** This node has no start record, lockspace or mount. */

@@ -4,6 +4,7 @@ import {
   overlapOf,
   type LiveVoting,
   type QuorumBasis,
+  type QuorumService,
   type VotingDevice,
 } from 'chorale/sdk/internal';
 import type { PluginContext } from 'chorale/sdk/engine';
@@ -15,15 +16,15 @@ const NO_DEVICE = { staleMs: 0, delayMs: 0 };
 /** This node's quorum as evidence for watchdog self-fencing, which needs at most one quorate ring. README.md has the argument. */
 export class WatchdogQuorum {
   constructor(
-    private readonly context: Pick<PluginContext, 'cluster' | 'service'>,
+    private readonly context: Pick<PluginContext, 'cluster'>,
+    private readonly quorumService: () => QuorumService | undefined,
     private readonly domain: () => Domain | undefined,
   ) {}
 
   /** The reason why two sides of a partition could both stay quorate, with the remedy; empty if they cannot. */
   get obstacle(): string {
     const { context, voting } = this;
-    if (context.service?.<{ hasProvider: boolean }>('quorum')?.hasProvider !== true)
-      return 'there is no quorum provider';
+    if (this.quorumService()?.hasProvider !== true) return 'there is no quorum provider';
     if (voting === undefined)
       return context.cluster?.rules().disjoint === false ? '' : 'quorum is not a plain majority of the nodes';
     const overlap = overlapOf(voting);

@@ -1,4 +1,5 @@
 import { TakeoverGate, type FabricPort } from 'chorale/sdk/internal';
+import type { RecordDisk } from 'chorale/sdk/agents';
 import type { Fencing, PluginContext } from 'chorale/sdk/engine';
 import type { Resource, Service } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';
@@ -18,6 +19,7 @@ const BARRED = 'fencing allows the node no work: see "chorale fence status" ther
 
 export interface ExecutorDependencies {
   readonly context: PluginContext;
+  readonly recordDisk: RecordDisk;
   readonly nodeId: number;
   readonly configurations: Configurations;
   cluster(): Cluster;
@@ -79,14 +81,14 @@ export class Executor {
       },
       partial: (name, isPartial) => this.announce(name, isPartial ? 'partial' : 'whole'),
     });
-    const { context, cluster, changed } = dependencies;
+    const { context, recordDisk, fencing, cluster, changed } = dependencies;
     // Probes that were answered without the records are repeated.
     const loaded = (): void => {
       if (this.jobs.isEmpty) return;
       for (const name of this.instances.keys()) if (holdings.inherited.has(name)) this.release(name);
       this.generation++;
     };
-    const holdings = (this.holdings = new Holdings(context, cluster, { loaded, changed }));
+    const holdings = (this.holdings = new Holdings(context, recordDisk, fencing, cluster, { loaded, changed }));
     const common = { ...dependencies, runner: this.runner, clock: context.clock, log: context.log, holdings };
     this.takeovers = new TakeoverGate(dependencies.fencing);
     this.orphans = new Orphans({

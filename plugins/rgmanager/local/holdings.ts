@@ -34,11 +34,13 @@ export class Holdings {
 
   constructor(
     private readonly context: PluginContext,
+    disk: RecordDisk,
+    private readonly fencing: () => Fencing | undefined,
     private readonly cluster: () => Cluster,
     events: { loaded(): void; changed(): void },
   ) {
     this.records = new StartRecords<Stored>({
-      disk: context.capability<RecordDisk>('recordDisk'),
+      disk,
       clock: context.clock,
       log: context.log,
       isValid: ({ isComplete, service, sinceMs }) =>
@@ -101,7 +103,7 @@ export class Holdings {
 
   /** Fabric fencing ends no hold: the port opens when the last record is gone, so only a stop may remove one. */
   wasFenced(name: string): boolean {
-    if ((this.context.service?.<Fencing>('fence')?.fabricPort ?? 'open') !== 'open') return false;
+    if ((this.fencing()?.fabricPort ?? 'open') !== 'open') return false;
     return (this.held.get(name)?.sinceMs ?? Infinity) < fencedAt(this.cluster(), this.context.nodeId);
   }
 

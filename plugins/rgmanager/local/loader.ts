@@ -4,13 +4,13 @@ import {
   turnsOf,
   type ClusterElement,
   type ConfigurationView,
-  type NodeControl,
   type PluginContext,
   type Steps,
   type Timer,
   type TurnQueue,
 } from 'chorale/sdk/engine';
 import { problemText, type RmConfiguration } from '../configuration/types.js';
+import type { ManagerUses } from '../uses.js';
 import { withinLimits } from './configurations.js';
 
 /** The document itself is not followed: a change of only a password would be missing in a replay. */
@@ -31,7 +31,8 @@ export class Loader {
   private readonly checking = new Set<() => void>();
 
   constructor(
-    private readonly context: PluginContext,
+    context: PluginContext,
+    private readonly uses: Pick<ManagerUses, 'configuration' | 'nodeControl'>,
     private readonly source: Load,
     loaded: Parameters<Load>[1],
   ) {
@@ -57,7 +58,7 @@ export class Loader {
     // A reload that loads this service creates it before the new keys are in place.
     reload.start(0);
     keys.follow(RELOADING, () => keys.get(RELOADING) === 0 && reload.start(0));
-    this.endChecks = this.context.service?.<NodeControl>('cfg')?.checkConfigurations?.((next, done) => {
+    this.endChecks = this.uses.nodeControl()?.checkConfigurations?.((next, done) => {
       this.checking.add(done);
       this.load(next, (_root, { errors }) => {
         const refusal = `<rm> is invalid: ${errors.map(problemText).join('; ')}`.slice(0, MAX_REFUSAL_LENGTH);
@@ -73,7 +74,7 @@ export class Loader {
   }
 
   private get keys(): ConfigurationView {
-    return this.context.capability<ConfigurationView>('configuration');
+    return this.uses.configuration;
   }
 }
 

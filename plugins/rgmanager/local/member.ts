@@ -39,6 +39,7 @@ export interface MemberDependencies {
   readonly executor: Executor;
   readonly flags: FlagStore;
   readonly absence: Absence;
+  fencing(): Fencing | undefined;
   cluster(): Cluster;
   /** The nodes on which the original rgmanager runs; undefined while that is unknown. */
   originalNodes(): readonly number[] | undefined;
@@ -89,7 +90,7 @@ export class Member {
   }
 
   get fencing(): Fencing | undefined {
-    return this.dependencies.context.service?.<Fencing>('fence');
+    return this.dependencies.fencing();
   }
 
   get localWork(): LocalWork {

@@ -1,5 +1,6 @@
-import type { ClusterPorts, Machine, PluginContext, Sockets, Timer } from 'chorale/sdk/engine';
+import type { ClusterPorts, PluginContext, Timer } from 'chorale/sdk/engine';
 import type { Manager } from '../types.js';
+import type { ManagerUses } from '../uses.js';
 import { ToolServer } from './server.js';
 
 /** The cman port that tells other programs that rgmanager runs on a node. */
@@ -13,19 +14,19 @@ export class OriginalTools {
   private readonly poll: Timer;
   private held: { readonly cman: ClusterPorts; readonly release: () => void } | undefined;
 
-  /** `runsServices`: whether any service has resources on this node. */
   constructor(
     private readonly context: PluginContext,
+    private readonly uses: Pick<ManagerUses, 'clusterPorts' | 'machineState' | 'sockets'>,
     private readonly manager: Manager,
   ) {
     this.poll = context.clock.timer(() => this.holdPort());
   }
 
   start(): void {
-    const { context } = this;
+    const { context, uses } = this;
     const path = `${context.settings['run_dir'] ?? RUN_DIRECTORY}/cluster/rgmanager.sk`;
-    const node = { log: context.log, userId: context.capability<Machine>('machine').userId() };
-    new ToolServer(context.capability<Sockets>('sockets'), path, this.manager, node);
+    const node = { log: context.log, userId: uses.machineState.userId() };
+    new ToolServer(uses.sockets, path, this.manager, node);
     this.holdPort();
   }
 
@@ -48,7 +49,7 @@ export class OriginalTools {
   }
 
   private get cman(): ClusterPorts | undefined {
-    return this.context.service?.<ClusterPorts>('cman');
+    return this.uses.clusterPorts();
   }
 
   private holdPort(): void {

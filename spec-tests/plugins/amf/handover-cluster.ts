@@ -1,6 +1,7 @@
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
 import type { SimulatedCluster } from 'chorale/testing';
-import { B_01_01, definePlugin } from 'chorale/sdk';
+import { B_01_01, definePlugin, engineModule } from 'chorale/sdk';
+import { DELAYED_CALLS } from '../../../core/host/contract/roles.js';
 import { maintenancePlugin } from '../../../core/services/maintenance/index.js';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import amfPlugin, { HaState, type AdminOperation, type AmfTree } from '../../../plugins/amf/index.js';
@@ -60,7 +61,7 @@ export class HandoverCluster {
           version: '1',
           sdk: 1,
           service: { id: 60, name: 'ckpt' },
-          create: () => this.checkpoints,
+          module: engineModule({ provides: [DELAYED_CALLS], create: () => this.checkpoints }),
         }),
         amfPlugin,
       ],

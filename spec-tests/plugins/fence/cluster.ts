@@ -8,6 +8,7 @@ import amfPlugin from '../../../plugins/amf/index.js';
 import { configurationOf } from '../../../plugins/fence/configuration/document.js';
 import { FenceEngine } from '../../../plugins/fence/engine.js';
 import fencePlugin, { openFence, type FenceClient } from '../../../plugins/fence/index.js';
+import type { FenceUses } from '../../../plugins/fence/uses.js';
 import { bootMachine, machineOf } from '../../support/sim/machines.js';
 import { MinimalCluster } from '../../support/sim/minimal-cluster.js';
 import { UnleasedCluster } from '../../support/sim/unleased-cluster.js';
@@ -233,7 +234,10 @@ export class FenceCluster {
       follow: (changed: () => void) => void this.reloads.set(nodeId, changed),
     };
     const Engine = this.options.engine?.(nodeId) ?? FenceEngine;
-    return wrapEngine(fencePlugin, (context) => new Engine(context, source));
+    return wrapEngine(
+      fencePlugin,
+      (context, _create, uses) => new Engine(context, source, uses as unknown as FenceUses),
+    );
   }
 
   private install(nodeId: number): void {

@@ -3,7 +3,7 @@ import { withoutPasswords } from '../../../core/base/passwords.js';
 import { MaskedOutput } from '../../../core/daemon/capabilities/masked-output.js';
 import { readConfiguration } from '../../../plugins/fence/configuration/source.js';
 import { refuseBesideFenced } from '../../../plugins/fence/node/other-fencers.js';
-import type { PluginContext } from '../../../core/host/contract/plugin.js';
+import type { Files, Machine } from 'chorale/sdk/engine';
 import { collect } from '../../../core/daemon/config/collect.js';
 import { buildConfig } from '../../../core/daemon/config/build.js';
 import { Report } from '../../../core/daemon/config/errors.js';
@@ -113,9 +113,10 @@ describe('passwords', () => {
 
 describe('the fence service beside the original fenced', () => {
   const start = (program: string, nodes: number[]) => () => {
-    const machine = { read: () => '77\n', processName: (pid: number) => (pid === 77 ? program : '') };
+    const files = { read: (path: string) => (path === '/var/run/fenced.pid' ? '77\n' : undefined) } as Files;
+    const machineState = { processName: (pid: number) => (pid === 77 ? program : '') } as Machine;
     const cpg = { nodesOf: (group: string) => (group === 'fenced:daemon\0' ? nodes : []) };
-    refuseBesideFenced({ settings: {}, capability: () => machine, service: () => cpg } as unknown as PluginContext);
+    refuseBesideFenced({}, { files, machineState, processGroups: () => cpg });
   };
 
   it('refuses to start, but not for a stale pid file', () => {

@@ -17,8 +17,8 @@ export const mutations: readonly Mutation[] = [
     property: 'fence: no work moves',
     seed: 1,
     file: 'plugins/amf/lost-nodes.ts',
-    find: "return this.replica.context.service?.<Fencing>('fence');",
-    replace: `const fencing = this.replica.context.service?.<Fencing>('fence'); return fencing && Object.create(fencing, {
+    find: 'return this.findFencing();',
+    replace: `const fencing = this.findFencing(); return fencing && Object.create(fencing, {
   mayTakeOver: { value: true },
   stateOf: { value: (node: number) => fencing.stateOf(node).replace('victim', 'fenced') },
 });`,

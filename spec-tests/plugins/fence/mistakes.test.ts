@@ -2,10 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { CLUSTER_DOCUMENT_KEY, type ClusterElement, type PluginContext } from 'chorale/sdk/engine';
-import { definitionOf } from '../../../core/host/contract/engine-module.js';
+import { CLUSTER_DOCUMENT_KEY, type ClusterElement } from 'chorale/sdk/engine';
+import { quorumPlugin } from '../../../core/services/quorum/index.js';
 import hostCheck from '../../../plugins/fence/cli/host-check.js';
 import fencePlugin from '../../../plugins/fence/index.js';
+import { bootMachine } from '../../support/sim/machines.js';
+import { MinimalCluster } from '../../support/sim/minimal-cluster.js';
 import { FenceCluster, device, methods } from './cluster.js';
 
 const fabric = (unfence: (port: string) => ClusterElement) => (id: number) => [
@@ -16,10 +18,15 @@ const WORKING = fabric((port) => device('fabric', { port }));
 
 describe('fence: without a quorum provider', () => {
   it('refuses to start, because a lone node would switch all others off', () => {
-    const context = { service: () => ({ hasProvider: false }) };
-    expect(() => definitionOf(fencePlugin.module)!.create(context as unknown as PluginContext, {})).to.throw(
-      'provider: corosync_votequorum',
-    );
+    const cluster: MinimalCluster = new MinimalCluster({
+      nodes: [1],
+      plugins: () => [quorumPlugin(false), fencePlugin],
+      capabilities: (nodeId) => ({
+        ...bootMachine(cluster, nodeId),
+        configuration: () => ({ get: () => undefined, keys: () => [], follow: () => undefined }),
+      }),
+    });
+    expect(() => cluster.start(1)).to.throw('provider: corosync_votequorum');
   });
 });
 

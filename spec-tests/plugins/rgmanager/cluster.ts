@@ -22,6 +22,7 @@ import {
   type ServiceState,
   type ServiceStatus,
 } from '../../../plugins/rgmanager/types.js';
+import type { ManagerUses } from '../../../plugins/rgmanager/uses.js';
 import { votequorumPlugins, type QuorumKeys } from '../../core/replication/durable/journal-cluster.js';
 import { FaultyRecords, recordsOf } from '../../support/sim/faulty-records.js';
 import { bootMachine, machineOf } from '../../support/sim/machines.js';
@@ -262,7 +263,8 @@ export class ManagerCluster {
   }
 
   private plugin(nodeId: number): Plugin {
-    return wrapEngine(managerPlugin, (context) => {
+    return wrapEngine(managerPlugin, (context, _create, injected) => {
+      const uses = injected as unknown as ManagerUses;
       const { clock, log } = context;
       const plain: ResourceAgents = { run: (call, done) => this.runAgent(nodeId, clock, call, done) };
       const end = (file: string): void => this.killDetached(nodeId, identityOf(file));
@@ -276,10 +278,11 @@ export class ManagerCluster {
         },
         createRunner: (events) => new LocalRunner(agents, clock, log, events, context.turns),
       };
-      Object.assign(context.service?.<object>('fence') ?? {}, { isPresumed: (id: number) => this.presumed.has(id) });
+      Object.assign(uses.fencing() ?? {}, { isPresumed: (id: number) => this.presumed.has(id) });
       return new ManagerEngine(
         Object.create(context, { settings: { value: this.options.settings ?? {} } }),
         environment,
+        uses,
       );
     });
   }

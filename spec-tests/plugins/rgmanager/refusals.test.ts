@@ -1,17 +1,14 @@
 import { expect } from 'chai';
-import type { PluginContext } from 'chorale/sdk/engine';
+import type { Files, Machine } from 'chorale/sdk/engine';
 import { refuseBesideOriginal } from '../../../plugins/rgmanager/original.js';
 import { service } from './cluster.js';
 import { on, useClusters } from './scenario.js';
 
 describe('rgmanager: beside the original', () => {
   const start = (pidFile: string | undefined, program: string) => () => {
-    const capabilities = {
-      files: { read: (path: string) => (path === '/var/run/rgmanager.pid' ? pidFile : undefined) },
-      machine: { processName: (pid: number) => (pid === 77 ? program : '') },
-    };
-    const context = { settings: {}, capability: (name: keyof typeof capabilities) => capabilities[name] };
-    refuseBesideOriginal(context as unknown as PluginContext);
+    const files = { read: (path: string) => (path === '/var/run/rgmanager.pid' ? pidFile : undefined) } as Files;
+    const machine = { processName: (pid: number) => (pid === 77 ? program : '') } as Machine;
+    refuseBesideOriginal({}, files, machine);
   };
 
   it('refuses to start, and names the process', () => {

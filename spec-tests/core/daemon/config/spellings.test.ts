@@ -164,7 +164,7 @@ describe('the readers of corosync.conf', () => {
     const files = filesOf(`# once\n${spelled(FILE)}`);
     const before = parsed(files.read(files.configuration)!);
     versionOnDisk(files);
-    const own = new OwnFile({ settings: {}, capability: () => files } as never, {} as never);
+    const own = new OwnFile({ settings: {} } as never, { files, conf: { version: 0n, nodelist: new Map() } } as never);
     expect(own.current?.text).to.include('shop');
     expect(parsed(files.read(files.configuration)!) === before).to.equal(true);
   });

@@ -8,6 +8,7 @@ import type * as Source from '../../../../plugins/rgmanager/configuration/source
 import type * as Engine from '../../../../plugins/rgmanager/engine.js';
 import type * as Runner from '../../../../plugins/rgmanager/node/runner.js';
 import type { ResourceAgents } from '../../../../plugins/rgmanager/node/types.js';
+import type { ManagerUses } from '../../../../plugins/rgmanager/uses.js';
 import { wrapEngine } from '../../../support/wrap-engine.js';
 import { releasedDaemon } from '../../../system/released/builds.js';
 
@@ -43,12 +44,14 @@ async function load(commit: string | undefined): Promise<Software> {
     fence: withRole(await pluginOf('fence')),
     amf: await pluginOf('amf'),
     rgmanager: (agentsOf) =>
-      wrapEngine(rgmanager, (context) => {
+      wrapEngine(rgmanager, (context, _create, uses) => {
         const { clock, log, turns } = context;
-        return new ManagerEngine(context, {
+        const environment: Engine.Environment = {
           load: (keys, done) => done(documentOf(keys).root, readConfiguration(documentOf(keys))),
           createRunner: (events) => new LocalRunner(agentsOf(clock), clock, log, events, turns),
-        });
+        };
+        // The engine of 0.7.0 ignores the last argument, and asks its context.
+        return new ManagerEngine(context, environment, uses as unknown as ManagerUses);
       }),
   };
 }
