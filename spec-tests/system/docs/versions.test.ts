@@ -12,7 +12,7 @@ const FILES = [
   ...['bench', 'core', 'docs', 'examples', 'plugins'].flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
   ),
-].filter((file) => /(?<!\.proto|\.test)\.(md|ts)$/.test(file));
+].filter((file) => /(?<!\.proto|\.test|\.sim|\.lab)\.(md|ts)$/.test(file));
 
 /** The commit of a release, or any other after a word that announces a version. */
 const HASH = new RegExp(
