@@ -25,8 +25,8 @@ export const mutations: readonly Mutation[] = [
     scenario: runJoin,
     property: ['join: all members', 'join: each call'],
     seed: 1,
-    file: 'core/replication/memory-mode.ts',
-    find: 'else if (this.backlog.isActive) this.holdOperation',
+    file: 'core/replication/memory/delivery.ts',
+    find: 'else if (this.sync.backlog.isActive) this.holdOperation',
     replace: 'else if (false) this.holdOperation',
   },
   {
@@ -44,8 +44,8 @@ export const mutations: readonly Mutation[] = [
     property: 'join: no read',
     seed: 1,
     file: 'core/replication/memory-mode.ts',
-    find: 'return this.isBehind || this.join?.isCongested === true;',
-    replace: 'return this.join?.isCongested === true;',
+    find: 'return this.sync.isBehind || this.sync.join?.isCongested === true;',
+    replace: 'return this.sync.join?.isCongested === true;',
   },
   {
     breaks: 'the last holder has to stay',
@@ -62,7 +62,7 @@ export const mutations: readonly Mutation[] = [
     property: 'join: deadlines',
     seed: 1,
     file: 'core/replication/memory-mode.ts',
-    find: 'this.backlog.current?.at',
+    find: 'this.sync.backlog.current?.at',
     replace: 'undefined',
   },
   {
