@@ -4,7 +4,7 @@ import type { NodeConfig } from './config/model.js';
 import type { CfgNetwork, NodeLinks, OwnLink } from '../services/cfg/index.js';
 import type { LinkReadings } from './machine/machine-store.js';
 import { payloadBytesOf } from './node-options.js';
-import type { Composition } from './parts/part.js';
+import type { PartContext } from './parts/part.js';
 
 /** The MTU that Corosync reports for a node's loopback link. */
 const OWN_MTU = 65_535;
@@ -12,7 +12,7 @@ const OWN_MTU = 65_535;
 /** The nodes' addresses and links as clients of cfg and cmap see them. */
 export class NetworkView implements CfgNetwork {
   constructor(
-    private readonly daemon: Composition,
+    private readonly daemon: PartContext,
     private readonly links: () => LinkReadings,
   ) {}
 

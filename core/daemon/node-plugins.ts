@@ -27,7 +27,7 @@ import { CORE_SERVICE_NAMES } from '../base/core-services.js';
 import { bundledNameOf } from '../base/service-table.js';
 import { repairState, skipEntry } from './durable-repair.js';
 import { ServiceImportError, isOptional, leftOut, type LeftOutService } from './optional-services.js';
-import type { Composition, NodeAccess } from './parts/part.js';
+import type { PartContext, NodeAccess } from './parts/part.js';
 
 /** An optional service and its origin. */
 export interface NodePlugin {
@@ -114,7 +114,7 @@ export function markOptional(services: ImportedServices, config: ClusterConfig):
 }
 
 /** Reads a plugin from disk, with the settings of the section that names it, if there is one. */
-export function importAgain({ config, importPlugin }: Composition, place: string): Promise<Plugin> {
+export function importAgain({ config, importPlugin }: PartContext, place: string): Promise<Plugin> {
   const directory = dirname(config.file);
   const section = config.services.find(
     ({ specifier }) => attempt(() => locatePlugin(specifier, { directory })) === place,
@@ -128,7 +128,7 @@ export class NodePlugins {
   private plugins: readonly NodePlugin[];
 
   constructor(
-    private readonly daemon: Composition,
+    private readonly daemon: PartContext,
     private readonly command: NodeAccess['command'],
   ) {
     this.plugins = daemon.configured.map(({ plugin }) => plugin);

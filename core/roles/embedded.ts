@@ -11,14 +11,21 @@ import { peerStatesPart } from '../daemon/parts/peer-states.js';
 import { streamPart } from '../daemon/parts/stream.js';
 import { optionalNative } from '../platform/native.js';
 import type { EmbeddedSettings } from '../client/protocol/embedded.js';
-import { ringNode, ringServices, ringServicesPart } from './ring-node.js';
+import { actionsPart } from '../daemon/parts/services.js';
+import { ringNode, ringServices, ringServicesPart, RING_SERVICES_USES } from './ring-node.js';
 import type { Role } from '../daemon/parts/role.js';
 
 /** The zero-copy files of C clients belong to the host's daemon, which also removes the stale ones. */
-const servicesPart = definePart(ringServicesPart, (daemon) => ringServices(daemon));
+const servicesPart = definePart(ringServicesPart, {
+  uses: RING_SERVICES_USES,
+  create: ringServices,
+});
 
 /** A node that gets a new directory at each start stays the same for its clients, like one whose disk was replaced. */
-const temporaryLabelPart = definePart(clusterLabelPart, (daemon) => clusterLabel(daemon, ''));
+const temporaryLabelPart = definePart(clusterLabelPart, {
+  uses: { actions: actionsPart },
+  create: (daemon, { actions }) => clusterLabel(daemon, actions, ''),
+});
 
 /**
  * A ring node on a thread of a program. It has sockets for other programs only on request. The only node needs no

@@ -31,7 +31,7 @@ import { maintenancePart } from '../daemon/parts/maintenance.js';
 import { keyRotationPart } from '../features/management/daemon/keys/part.js';
 import { managementPart } from '../features/management/daemon/part.js';
 import { failureDetectorPart, networkPart, peersPart } from '../daemon/parts/network.js';
-import { defineKey, definePart, type Composition, type Part } from '../daemon/parts/part.js';
+import { defineKey, definePart, optional, type PartContext, type Part, type Injected } from '../daemon/parts/part.js';
 import { peerStatesPart } from '../daemon/parts/peer-states.js';
 import { recorderPart } from '../daemon/parts/recorder.js';
 import { pluginsPart, reloadPart } from '../daemon/parts/reload.js';
@@ -53,57 +53,66 @@ export const PLOAD_DONE = 99;
 /** A replayed node announces the version that was recorded. */
 export const recordedVersionKey = defineKey<string>('recorded version');
 
-export const ringServicesPart = definePart(
-  'ring services',
-  (daemon) => {
+export const RING_SERVICES_USES = {
+  cmap: cmapPart,
+  actions: actionsPart,
+  recordedVersion: optional(recordedVersionKey),
+};
+
+export const ringServicesPart = definePart('ring services', {
+  uses: { ...RING_SERVICES_USES, recorder: recorderPart },
+  create: (daemon, uses) => {
     const files = new ZeroCopyFiles(loadNative());
-    if (!daemon.get(recorderPart).isRecording) return ringServices(daemon, files);
+    if (!uses.recorder.isRecording) return ringServices(daemon, uses, files);
     // A recording cannot hold what clients write into their buffers.
-    return ringServices(daemon, { remove: (file) => files.remove(file), tidy: () => files.tidy() });
+    return ringServices(daemon, uses, { remove: (file) => files.remove(file), tidy: () => files.tidy() });
   },
-  (daemon) => ringServices(daemon),
-);
+  replay: { uses: RING_SERVICES_USES, create: ringServices },
+});
 
 /** A member of the Totem ring. */
 export const ringNode: Role = {
   parts: [
     // The check of `exposurePart` precedes the handover of the services that a reload removes.
-    ...[
-      loggingPart,
-      exposurePart,
-      pluginsPart,
-      networkPart,
-      machinePart,
-      recorderPart,
-      failureDetectorPart,
-      reloadPart,
-      peersPart,
-    ],
-    ...[
-      sbdPart,
-      diskSpacePart,
-      actionsPart,
-      portsPart,
-      cmapPart,
-      ringServicesPart,
-      confdbPart,
-      satelliteServerPart,
-      ringsPart,
-      maintenancePart,
-      managementPart,
-      keyRotationPart,
-      helperPart,
-      capabilitiesPart,
-      serviceThreadsPart,
-      deploymentPart,
-      validationPart,
-      peerStatesPart,
-      clusterLabelPart,
-      storedServicesPart,
-      storedStatesPart,
-    ],
-    ...[callSamplerPart, accessPart, controlPart, streamPart, ipcPart, nodePart, hostNamesPart],
-    ...[httpApiPart, httpPart],
+    loggingPart,
+    exposurePart,
+    pluginsPart,
+    networkPart,
+    machinePart,
+    recorderPart,
+    failureDetectorPart,
+    reloadPart,
+    peersPart,
+    sbdPart,
+    diskSpacePart,
+    actionsPart,
+    portsPart,
+    cmapPart,
+    ringServicesPart,
+    confdbPart,
+    satelliteServerPart,
+    ringsPart,
+    maintenancePart,
+    managementPart,
+    keyRotationPart,
+    helperPart,
+    capabilitiesPart,
+    serviceThreadsPart,
+    deploymentPart,
+    validationPart,
+    peerStatesPart,
+    clusterLabelPart,
+    storedServicesPart,
+    storedStatesPart,
+    callSamplerPart,
+    accessPart,
+    controlPart,
+    streamPart,
+    ipcPart,
+    nodePart,
+    hostNamesPart,
+    httpApiPart,
+    httpPart,
   ],
   openTransport: openNodeTransport,
   isLatencyCritical: true,
@@ -115,9 +124,13 @@ export const ringNode: Role = {
     synchronized ? `On ring ${ring} with nodes ${members}` : `Synchronizing ring ${ring}, nodes ${members}`,
 };
 
-export function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
-  const { publishRing, network, service } = daemon.get(cmapPart);
-  const { actions } = daemon.get(actionsPart);
+export function ringServices(
+  daemon: PartContext,
+  uses: Injected<typeof RING_SERVICES_USES>,
+  zeroCopy?: ZeroCopyMemory,
+): Part {
+  const { publishRing, network, service } = uses.cmap;
+  const { actions } = uses.actions;
   const { provider } = daemon.config.quorum;
   const coordinating = coordinationServices(daemon);
   publishRing(daemon.config);
@@ -135,7 +148,7 @@ export function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Pa
       monPlugin(),
       wdPlugin(),
       evsPlugin(),
-      tuningPlugin(() => daemon.node, undefined, daemon.find(recordedVersionKey) ?? packageVersion()),
+      tuningPlugin(() => daemon.node, undefined, uses.recordedVersion ?? packageVersion()),
       ...(coordinating.length === 0 && mayChangeVoters(daemon.config) ? [voterRecordPlugin] : coordinating),
       ...clusterMapServices(daemon, coordinating.length > 0),
     ],

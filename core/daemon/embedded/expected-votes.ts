@@ -4,12 +4,14 @@ import { VOTEQUORUM } from '../../services/tokens.js';
 
 const CHECK_MS = 250;
 
-export const expectedVotesPart = definePart('expected votes', (daemon): Part => {
-  let timer: NodeJS.Timeout | undefined;
-  return {
-    start: () => void (timer = setInterval(() => followVoters(daemon.node), CHECK_MS).unref()),
-    stop: () => clearInterval(timer),
-  };
+export const expectedVotesPart = definePart('expected votes', {
+  create: (daemon): Part => {
+    let timer: NodeJS.Timeout | undefined;
+    return {
+      start: () => void (timer = setInterval(() => followVoters(daemon.node), CHECK_MS).unref()),
+      stop: () => clearInterval(timer),
+    };
+  },
 });
 
 /**

@@ -8,7 +8,7 @@ import { authorize, type AuthorizationRules } from '../ipc/authorization.js';
 import { NODE } from '../../client/protocol/node-conditions.js';
 import type { DaemonCommands } from '../flight-recorder.js';
 import { ProgramGrants } from '../program-grants.js';
-import { definePart, type Composition, type Part } from './part.js';
+import { definePart, type Part, type PartContext } from './part.js';
 import { recorderPart } from './recorder.js';
 import { reloadPart } from './reload.js';
 
@@ -18,7 +18,7 @@ const LOOKUP_MS = 5000;
 const REVOKED = 'a reload has changed the rights of its user';
 
 /** The rules for local clients, which follow cmap and reloads. */
-export function accessRules(daemon: Composition): AuthorizationRules {
+export function accessRules(daemon: PartContext): AuthorizationRules {
   const programs = new ProgramGrants();
   return {
     u8: (key) => daemon.map.u8(key),
@@ -32,42 +32,44 @@ export function accessRules(daemon: Composition): AuthorizationRules {
  * Applies a reload to the clients that are connected, and keeps looking for the users and groups that the host did not know. It follows
  * `reloadPart` in a role's list.
  */
-export const accessPart = definePart('access', (daemon): Part => {
-  let timer: NodeJS.Timeout | undefined;
-  const applyToClients = (): void => {
-    const rules = accessRules(daemon);
-    const changes = [...daemon.node.hub.clients].flatMap((client) => changeOf(client, rules));
-    if (changes.length > 0)
-      daemon.get(recorderPart).command('accessChanged', changes, () => changeAccess(daemon, changes));
-  };
-  const lookUp = async (): Promise<void> => {
-    const [before, reloader] = [daemon.config, daemon.get(reloadPart)];
-    const next = await resolveUnknownIds(before, thisHost());
-    if (timer !== undefined && next !== before && daemon.config === before && !reloader.isRunning) {
-      daemon.log.log('notice', 'A user or group that was unknown exists now, and has its grant');
-      reloader.commitReload(next);
-      for (const part of daemon.parts) part.usersResolved?.();
-    }
-    if (timer !== undefined) keepLooking();
-  };
-  const keepLooking = (): void => {
-    clearTimeout(timer);
-    if (daemon.config.grantFaults?.length) timer = setTimeout(() => void lookUp(), LOOKUP_MS).unref();
-  };
-  return {
-    conditions: () =>
-      daemon.config.grantFaults?.map(({ text }) => NODE.raise('grant-unresolved', { problem: text })) ?? [],
-    start: keepLooking,
-    commitReload: () => {
-      applyToClients();
-      keepLooking();
-    },
-    usersResolved: applyToClients,
-    stop: () => (timer = void clearTimeout(timer)),
-  };
+export const accessPart = definePart('access', {
+  uses: { recorder: recorderPart, reloader: reloadPart },
+  create: (daemon, { recorder, reloader }): Part => {
+    let timer: NodeJS.Timeout | undefined;
+    const applyToClients = (): void => {
+      const rules = accessRules(daemon);
+      const changes = [...daemon.node.hub.clients].flatMap((client) => changeOf(client, rules));
+      if (changes.length > 0) recorder.command('accessChanged', changes, () => changeAccess(daemon, changes));
+    };
+    const lookUp = async (): Promise<void> => {
+      const before = daemon.config;
+      const next = await resolveUnknownIds(before, thisHost());
+      if (timer !== undefined && next !== before && daemon.config === before && !reloader.isRunning) {
+        daemon.log.log('notice', 'A user or group that was unknown exists now, and has its grant');
+        reloader.commitReload(next);
+        for (const part of daemon.parts) part.usersResolved?.();
+      }
+      if (timer !== undefined) keepLooking();
+    };
+    const keepLooking = (): void => {
+      clearTimeout(timer);
+      if (daemon.config.grantFaults?.length) timer = setTimeout(() => void lookUp(), LOOKUP_MS).unref();
+    };
+    return {
+      conditions: () =>
+        daemon.config.grantFaults?.map(({ text }) => NODE.raise('grant-unresolved', { problem: text })) ?? [],
+      start: keepLooking,
+      commitReload: () => {
+        applyToClients();
+        keepLooking();
+      },
+      usersResolved: applyToClients,
+      stop: () => (timer = void clearTimeout(timer)),
+    };
+  },
 });
 
-export function changeAccess({ node: { hub }, log }: Composition, changes: Changes): void {
+export function changeAccess({ node: { hub }, log }: PartContext, changes: Changes): void {
   const byId = new Map(changes.map(({ client, grant }) => [client, grant]));
   for (const client of [...hub.clients].filter(({ id }) => byId.has(id))) {
     const grant = byId.get(client.id);

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import type { ClusterConfig } from '../config/model.js';
 import type { ClusterIdentity } from '../../client/protocol/sessions.proto.js';
 import { CLUSTER_LABEL, provide } from '../../host/contract/capabilities.js';
-import { definePurePart, type Composition, type Part } from './part.js';
-import { actionsPart } from './services.js';
+import { definePurePart, type Part, type PartContext } from './part.js';
+import { actionsPart, type ActionsPart } from './services.js';
 
 type ClusterLabel = Pick<ClusterIdentity, 'name' | 'configuration'>;
 
@@ -12,14 +12,16 @@ const MEMBERSHIP =
   /^nodelist\.node\.\d+\.(nodeid|ring\d_addr)$|^totem\.interface\..*(mcastport|mcastaddr|bindnetaddr)$/;
 
 /** The capability `clusterLabel`, by which a client recognizes a node that has lost its state. */
-export const clusterLabelPart = definePurePart('cluster label', (daemon) => {
-  const { stateDir, standardDirs } = daemon.config.system;
-  // The label must not change when the state moves from one standard directory to the other.
-  return clusterLabel(daemon, standardDirs?.corosync ?? stateDir);
+export const clusterLabelPart = definePurePart('cluster label', {
+  uses: { actions: actionsPart },
+  create: (daemon, { actions }) => {
+    const { stateDir, standardDirs } = daemon.config.system;
+    // The label must not change when the state moves from one standard directory to the other.
+    return clusterLabel(daemon, actions, standardDirs?.corosync ?? stateDir);
+  },
 });
 
-export function clusterLabel(daemon: Composition, stateDir: string): Part {
-  const { keys } = daemon.get(actionsPart).actions;
+export function clusterLabel(daemon: PartContext, { actions: { keys } }: ActionsPart, stateDir: string): Part {
   let last: { config: ClusterConfig; key: string | undefined; label: ClusterLabel } | undefined;
   const current = (): ClusterLabel => {
     const [{ config }, key] = [daemon, keys?.wanted];

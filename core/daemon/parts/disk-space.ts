@@ -8,10 +8,13 @@ import { definePart, type Part } from './part.js';
 const POLL_MS = 15_000;
 
 /** An idle node writes nothing, and would otherwise learn of its full disk only when it has to take work over. */
-export const diskSpacePart = definePart('disk space', (daemon): Part => {
-  if (daemon.get(dependencies.options).disk !== undefined) return {};
-  const { stateDir } = daemon.config.system;
-  return watchDiskSpace(() => diskSpace(stateDir), nodeClock);
+export const diskSpacePart = definePart('disk space', {
+  uses: { options: dependencies.options },
+  create: (daemon, { options }): Part => {
+    if (options.disk !== undefined) return {};
+    const { stateDir } = daemon.config.system;
+    return watchDiskSpace(() => diskSpace(stateDir), nodeClock);
+  },
 });
 
 export function watchDiskSpace(measure: () => Promise<DiskSpace>, clock: Clock) {

@@ -1,11 +1,11 @@
 import type { Plugin } from '../../host/contract/plugin.js';
-import type { Composition } from './part.js';
+import type { PartContext } from './part.js';
 
 /**
  * A built-in service, unless a configured plugin has its name or id. The manual does not reserve the name.
  * @param consequence ends the warning, with the remedy
  */
-export function unlessDisplaced(daemon: Composition, plugin: Plugin, consequence: string): Plugin[] {
+export function unlessDisplaced(daemon: PartContext, plugin: Plugin, consequence: string): Plugin[] {
   const { id, name } = plugin.service;
   const others = daemon.configured.map(({ request }) => request.plugin.service);
   const other = others.find((service) => service.id === id || service.name === name);

@@ -5,7 +5,7 @@ import { DEPLOYMENTS } from '../../client/protocol/deployment.js';
 import { NO_KEY, type KeyStore } from '../../services/cfg/key-store.js';
 import { EXPOSURE, provide } from '../../host/contract/capabilities.js';
 import { networkPart } from './network.js';
-import { defineKey, definePart, type Composition, type Part } from './part.js';
+import { defineKey, definePart, later, type Part, type PartContext } from './part.js';
 
 export interface ExposurePart extends Part {
   /** Why the ring must carry no secret, code or command now. */
@@ -18,13 +18,13 @@ const SWITCHING = 'the ring is not encrypted until all members have loaded the k
 export const replayedKeysKey = defineKey<KeyStore>('replayed keys');
 
 /** Tells the services whether anyone can read and forge the ring. */
-export const exposurePart = definePart(
-  'exposure',
-  (daemon) => partOf(daemon, () => daemon.get(networkPart).keys),
-  (daemon) => partOf(daemon, () => daemon.get(replayedKeysKey)),
-);
+export const exposurePart = definePart('exposure', {
+  uses: { network: later(networkPart) },
+  create: (daemon, { network }) => partOf(daemon, () => network().keys),
+  replay: { uses: { keys: replayedKeysKey }, create: (daemon, { keys }) => partOf(daemon, () => keys) },
+});
 
-function partOf(daemon: Composition, keys: () => KeyStore): ExposurePart {
+function partOf(daemon: PartContext, keys: () => KeyStore): ExposurePart {
   let known: { readonly config: ClusterConfig; readonly exposure: string | undefined; readonly needsKey: boolean };
   const reason = (): string | undefined => {
     const { config } = daemon;

@@ -30,30 +30,36 @@ const LAST_WRITES_MS = 1000;
 /** The longest wait for the process helper, which needs about 0.2 s of CPU time to start. */
 const HELPER_START_MS = 5000;
 
-export const loggingPart = definePart('logging', (daemon): Part => {
-  const { logging, recent } = daemon.get(dependencies.options);
-  const checkReload: Part['checkReload'] = (next) => tryLogFiles(next.logging, daemon.config.logging);
-  return {
-    status: { log: () => logging.counters },
-    attach: (node) => recent?.follow(node),
-    checkReload,
-    prepareReload: checkReload,
-    commitReload: (next) => logging.reconfigure(next.logging),
-    abortReload: (_prepared, committed) => committed && logging.reconfigure(daemon.config.logging),
-  };
+export const loggingPart = definePart('logging', {
+  uses: { options: dependencies.options },
+  create: (daemon, { options }): Part => {
+    const { logging, recent } = options;
+    const checkReload: Part['checkReload'] = (next) => tryLogFiles(next.logging, daemon.config.logging);
+    return {
+      status: { log: () => logging.counters },
+      attach: (node) => recent?.follow(node),
+      checkReload,
+      prepareReload: checkReload,
+      commitReload: (next) => logging.reconfigure(next.logging),
+      abortReload: (_prepared, committed) => committed && logging.reconfigure(daemon.config.logging),
+    };
+  },
 });
 
 /** The state directory, and the machine's clock and entropy. */
-export const machinePart = definePart('machine', (daemon): Part => {
-  const { file } = daemon.config;
-  const { stateLock, disk = stateDisk(daemon.config, stateLock, daemon.log) } = daemon.get(dependencies.options);
-  const written = new WriteBehindStore(disk, nodeClock, daemon.log);
-  const store = new MachineStore(written, new LocalMachine(), daemon.get(networkPart).links, file);
-  return {
-    bindings: { store, clock: nodeClock, entropy: new NodeEntropy() },
-    status: { storeFailure: () => written.failure },
-    stop: () => written.flush(LAST_WRITES_MS).then(() => written.close()),
-  };
+export const machinePart = definePart('machine', {
+  uses: { options: dependencies.options, network: networkPart },
+  create: (daemon, { options, network }): Part => {
+    const { file } = daemon.config;
+    const { stateLock, disk = stateDisk(daemon.config, stateLock, daemon.log) } = options;
+    const written = new WriteBehindStore(disk, nodeClock, daemon.log);
+    const store = new MachineStore(written, new LocalMachine(), network.links, file);
+    return {
+      bindings: { store, clock: nodeClock, entropy: new NodeEntropy() },
+      status: { storeFailure: () => written.failure },
+      stop: () => written.flush(LAST_WRITES_MS).then(() => written.close()),
+    };
+  },
 });
 
 function stateDisk({ system, localNode: { nodeId } }: ClusterConfig, lock: StateLock | undefined, log: Logger): Disk {
@@ -63,26 +69,34 @@ function stateDisk({ system, localNode: { nodeId } }: ClusterConfig, lock: State
   return new SharedDisk(own, new FileDisk(standardDirs.corosync, { nodeId }), log);
 }
 
+export interface PortsPart extends Part {
+  readonly ports: EventPorts;
+}
+
 /** The entry points for events from processes, sockets and threads. */
-export const portsPart = definePurePart('ports', (daemon): Part & { readonly ports: EventPorts } => ({
-  ports: new EventPorts((event, dispatch) => daemon.get(recorderPart).command('outside', event, dispatch)),
-}));
+export const portsPart = definePurePart('ports', {
+  uses: { recorder: recorderPart },
+  create: (_daemon, { recorder }): PortsPart => ({
+    ports: new EventPorts((event, dispatch) => recorder.command('outside', event, dispatch)),
+  }),
+});
 
 /** The process that starts programs for the daemon. */
-export const helperPart = definePart('process helper', (daemon): Part & { readonly helper: ProcessHelper } => {
-  const { socketPath } = daemon.get(dependencies.options);
-  return { helper: new ProcessHelper(socketPath, daemon.get(peersPart).bindings.leases) };
+export const helperPart = definePart('process helper', {
+  uses: { options: dependencies.options, peers: peersPart },
+  create: (_daemon, { options, peers }): Part & { readonly helper: ProcessHelper } => {
+    const { socketPath } = options;
+    return { helper: new ProcessHelper(socketPath, peers.bindings.leases) };
+  },
 });
 
 /** The capabilities that plugins may require. */
-export const capabilitiesPart = definePart(
-  'capabilities',
-  async (daemon): Promise<Part> => {
-    const { stateLock } = daemon.get(dependencies.options);
-    const { helper } = daemon.get(helperPart);
-    const { ports } = daemon.get(portsPart);
+export const capabilitiesPart = definePart('capabilities', {
+  uses: { options: dependencies.options, helper: helperPart, ports: portsPart },
+  create: async (daemon, { options, helper: { helper }, ports: { ports } }): Promise<Part> => {
+    const { stateLock } = options;
     // A node that is given a disk, as for a check of the configuration, must leave the state directory alone.
-    const usesStateDir = daemon.get(dependencies.options).disk === undefined;
+    const usesStateDir = options.disk === undefined;
     const [{ stateDir }, { nodeId }] = [daemon.config.system, daemon.config.localNode];
     const disk = usesStateDir ? localDisks(stateDir, nodeId, ports, stateLock?.hold) : () => IDLE_DISK;
     const snapshotDisk = usesStateDir && localSnapshotDisks(stateDir, nodeId, ports, stateLock?.hold);
@@ -100,5 +114,8 @@ export const capabilitiesPart = definePart(
       },
     };
   },
-  (daemon) => ({ capabilities: replayedCapabilities(daemon.map, daemon.get(portsPart).ports) }),
-);
+  replay: {
+    uses: { ports: portsPart },
+    create: (daemon, { ports: { ports } }) => ({ capabilities: replayedCapabilities(daemon.map, ports) }),
+  },
+});

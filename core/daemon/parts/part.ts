@@ -49,9 +49,9 @@ export interface Part<Prepared = unknown> {
   commitReload?(next: ClusterConfig, prepared: Prepared): void;
   /** Another part has failed the reload, before or after this part's commit. */
   abortReload?(prepared: Prepared, committed: boolean): void;
-  /** A reload has changed `Composition.config`. A replay repeats this call, but none of the reload steps. */
+  /** A reload has changed `PartContext.config`. A replay repeats this call, but none of the reload steps. */
   configChanged?(config: ClusterConfig): void;
-  /** `Composition.config` has users or groups that the host did not know before. */
+  /** `PartContext.config` has users or groups that the host did not know before. */
   usersResolved?(): void;
   /** `chorale key rotate` has changed the files of a key other than the ring's. */
   keyFilesChanged?(): void;
@@ -66,30 +66,75 @@ export interface Key<T> {
   readonly token: ServiceIdentifier<T>;
 }
 
-type Factory<T> = (daemon: Composition) => T | Promise<T>;
-
-export interface PartDefinition<P extends Part = Part> extends Key<P> {
-  readonly create: Factory<P>;
-  /** The factory for a replay. If missing, a replay omits the part, since its effects on the node are in the recording. */
-  readonly replay?: Factory<Part> | undefined;
+export interface OptionalKey<T> extends Key<T> {
+  readonly isOptional: true;
 }
+
+export interface LateKey<K extends Key<unknown>> {
+  readonly later: K;
+}
+
+/** A part's dependencies, by the names under which it gets them. The container builds them before the part. */
+export type PartDependencies = Readonly<Record<string, Key<unknown> | LateKey<Key<unknown>>>>;
+
+/** The value that a part gets for one dependency. */
+export type ValueOf<Wanted> =
+  Wanted extends LateKey<infer K>
+    ? () => ValueOf<K>
+    : Wanted extends OptionalKey<infer T>
+      ? T | undefined
+      : Wanted extends Key<infer T>
+        ? T
+        : never;
+
+export type Injected<Uses extends PartDependencies> = { readonly [Name in keyof Uses]: ValueOf<Uses[Name]> };
+
+/** One way to build a part. */
+export interface PartFactory<P extends Part = Part, Uses extends PartDependencies = PartDependencies> {
+  readonly uses?: Uses;
+  create(daemon: PartContext, uses: Injected<Uses>): P | Promise<P>;
+}
+
+export interface PartDefinition<P extends Part = Part> extends Key<P>, PartFactory<P> {
+  /** The factory for a replay. If missing, a replay omits the part, since its effects on the node are in the recording. */
+  readonly replay?: PartFactory;
+}
+
+type NoDependencies = Record<never, never>;
 
 export function defineKey<T>(name: string): Key<T> {
   return { token: Symbol(name) };
 }
 
+/** Declares a dependency that some roles lack. In those the part gets undefined. */
+export function optional<T>({ token }: Key<T>): OptionalKey<T> {
+  return { token, isOptional: true };
+}
+
+/** Declares a dependency that is built after the part. The part gets a function, which it must not call while it is built. */
+export function later<K extends Key<unknown>>(key: K): LateKey<K> {
+  return { later: key };
+}
+
 /** @param key a name, or a key that is declared apart, so that other parts need not import this one */
-export function definePart<P extends Part>(
+export function definePart<
+  P extends Part,
+  Uses extends PartDependencies = NoDependencies,
+  ReplayUses extends PartDependencies = NoDependencies,
+>(
   key: string | Key<unknown>,
-  create: Factory<P>,
-  replay?: Factory<Part>,
+  factory: PartFactory<P, Uses> & { readonly replay?: PartFactory<Part, ReplayUses> },
 ): PartDefinition<P> {
-  return { ...(typeof key === 'string' ? defineKey<P>(key) : (key as Key<P>)), create, replay };
+  const { token } = typeof key === 'string' ? defineKey(key) : key;
+  return { ...factory, token } as PartDefinition<P>;
 }
 
 /** A part that does no I/O, so that a replay builds it as it is. */
-export function definePurePart<P extends Part>(name: string, create: Factory<P>): PartDefinition<P> {
-  return definePart(name, create, create);
+export function definePurePart<P extends Part, Uses extends PartDependencies = NoDependencies>(
+  name: string,
+  factory: PartFactory<P, Uses>,
+): PartDefinition<P> {
+  return definePart<P, Uses, Uses>(name, { ...factory, replay: factory });
 }
 
 /** The access of parts to the node. A flight recorder records each call; without one, `action` just runs. */
@@ -99,6 +144,9 @@ export interface NodeAccess {
   /** Wraps an action on the node that a service has triggered. */
   out(action: () => void): void;
 }
+
+/** The state that all parts share. It cannot look a part up, so `uses` shows each dependency. */
+export type PartContext = Omit<Composition, 'bind' | 'get' | 'build' | 'attach'>;
 
 /** The parts of one daemon, or of its replay, in an inversify container, and the state that they share. */
 export class Composition {
@@ -125,22 +173,20 @@ export class Composition {
     this.container.bind(token).toConstantValue(value);
   }
 
-  /** Builds a part on first use. A part with an asynchronous factory must be listed before those that get it. */
-  get<T>({ token }: Key<T>): T {
-    // Callbacks get their parts for each event, and a resolution costs several times as much as a lookup.
-    if (!this.resolved.has(token)) this.resolved.set(token, this.container.get(token));
-    return this.resolved.get(token) as T;
-  }
-
-  find<T>({ token }: Key<T>): T | undefined {
-    return this.container.get(token, { optional: true });
+  /** For the code that has built the parts. */
+  get<K extends Key<unknown>>(key: K): ValueOf<K> {
+    const { token } = key;
+    // Callbacks call their getters for each event, and a resolution costs several times as much as a lookup.
+    if (!this.resolved.has(token)) this.resolved.set(token, this.container.get(token, { optional: isOptional(key) }));
+    return this.resolved.get(token) as ValueOf<K>;
   }
 
   /** Builds the parts, and returns the bindings that they contribute to the node. */
   async build(definitions: readonly PartDefinition[], mode: 'create' | 'replay') {
     const { container, parts } = this;
-    for (const { token, [mode]: factory } of definitions) {
-      if (factory !== undefined && !container.isBound(token)) container.bind(token).toDynamicValue(() => factory(this));
+    for (const definition of definitions) {
+      const factory = mode === 'create' ? definition : definition.replay;
+      if (factory !== undefined && !container.isBound(definition.token)) this.bindFactory(definition, factory);
     }
     for (const { token } of definitions) if (container.isBound(token)) parts.push(await container.getAsync(token));
     const services = parts.flatMap((part) => part.services ?? []).map((plugin) => ({ plugin }));
@@ -165,4 +211,21 @@ export class Composition {
     this.config = config;
     for (const part of this.parts) part.configChanged?.(config);
   }
+
+  private bindFactory({ token }: Key<unknown>, factory: PartFactory): void {
+    const getters: Record<string, unknown> = {};
+    const keys: [name: string, key: Key<unknown>][] = [];
+    for (const [name, wanted] of Object.entries(factory.uses ?? {})) {
+      if ('later' in wanted) getters[name] = () => this.get(wanted.later);
+      else keys.push([name, wanted]);
+    }
+    const create = (...values: unknown[]) =>
+      factory.create(this, { ...getters, ...Object.fromEntries(keys.map(([name], at) => [name, values[at]])) });
+    const injections = keys.map(([, key]) => ({ serviceIdentifier: key.token, optional: isOptional(key) }));
+    this.container.bind(token).toResolvedValue(create, injections as ServiceIdentifier[] & typeof injections);
+  }
+}
+
+function isOptional(key: Key<unknown>): boolean {
+  return 'isOptional' in key;
 }

@@ -21,25 +21,28 @@ export const NO_RECORDER: RecorderPart = {
 };
 
 /** The flight recorder, if one is configured. It wraps the node's bindings. */
-export const recorderPart = definePart<RecorderPart>(recorderKey, (daemon) => {
-  const { keys, bindings } = daemon.get(networkPart);
-  const { options, transport } = bindings;
-  // A replay must not import the plugins that this node has started without.
-  const services = daemon.configured.map(({ plugin }) => plugin.section!);
-  const recorder = openFlightRecorder(
-    { ...daemon.config, services },
-    keys.wanted,
-    options,
-    transport.frames,
-    daemon.log,
-  );
-  if (recorder === undefined) return NO_RECORDER;
-  return {
-    isRecording: true,
-    clock: recorder.clock,
-    command: (name, data, action) => recorder.command(name, data, action),
-    out: (action) => recorder.out(action),
-    createNode: (all) => new RecordedNode(all, recorder),
-    stop: () => recorder.close(),
-  };
+export const recorderPart = definePart(recorderKey, {
+  uses: { network: networkPart },
+  create: (daemon, { network }): RecorderPart => {
+    const { keys, bindings } = network;
+    const { options, transport } = bindings;
+    // A replay must not import the plugins that this node has started without.
+    const services = daemon.configured.map(({ plugin }) => plugin.section!);
+    const recorder = openFlightRecorder(
+      { ...daemon.config, services },
+      keys.wanted,
+      options,
+      transport.frames,
+      daemon.log,
+    );
+    if (recorder === undefined) return NO_RECORDER;
+    return {
+      isRecording: true,
+      clock: recorder.clock,
+      command: (name, data, action) => recorder.command(name, data, action),
+      out: (action) => recorder.out(action),
+      createNode: (all) => new RecordedNode(all, recorder),
+      stop: () => recorder.close(),
+    };
+  },
 });

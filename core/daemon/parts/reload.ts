@@ -13,27 +13,41 @@ import { NodePlugins, type PluginChanges } from '../node-plugins.js';
 import { dependencies } from './dependencies.js';
 import { exposurePart } from './exposure.js';
 import { cfgOf, networkPart } from './network.js';
-import { definePart, type Composition, type NodeAccess, type Part } from './part.js';
+import { definePart, later, optional, type PartContext, type Part, type Injected } from './part.js';
 import { recorderPart } from './recorder.js';
 
 /** The services that the configuration names or an operator loads. */
-export const pluginsPart = definePart('plugins', (daemon): Part<PluginChanges> & { plugins: NodePlugins } => {
-  const plugins = new NodePlugins(daemon, (...command) => daemon.get(recorderPart).command(...command));
-  const conditions = () =>
-    plugins.leftOut.map(({ section: { name }, cause }) => NODE.raise('service-left-out', { name, cause }));
-  return {
-    plugins,
-    conditions,
-    start: () => conditions().forEach(({ text }) => daemon.log.log('error', text)),
-    checkReload: (next) => plugins.changesFor(next),
-    prepareReload: (next) => plugins.prepare(next),
-    abortReload: (changes, isCommitted) => void (isCommitted || plugins.abort(changes)),
-    commitReload: (_next, changes) => plugins.apply(changes),
-  };
+export const pluginsPart = definePart('plugins', {
+  uses: { recorder: later(recorderPart) },
+  create: (daemon, { recorder }): Part<PluginChanges> & { plugins: NodePlugins } => {
+    const plugins = new NodePlugins(daemon, (...command) => recorder().command(...command));
+    const conditions = () =>
+      plugins.leftOut.map(({ section: { name }, cause }) => NODE.raise('service-left-out', { name, cause }));
+    return {
+      plugins,
+      conditions,
+      start: () => conditions().forEach(({ text }) => daemon.log.log('error', text)),
+      checkReload: (next) => plugins.changesFor(next),
+      prepareReload: (next) => plugins.prepare(next),
+      abortReload: (changes, isCommitted) => void (isCommitted || plugins.abort(changes)),
+      commitReload: (_next, changes) => plugins.apply(changes),
+    };
+  },
 });
 
-/** Runs reloads. Its own commit switches `Composition.config`, so later parts of the list commit with the new one in use. */
-export const reloadPart = definePart('reload', (daemon) => new Reloader(daemon, daemon.get(recorderPart)));
+const RELOAD_USES = {
+  options: dependencies.options,
+  exposure: optional(exposurePart),
+  plugins: pluginsPart,
+  network: networkPart,
+  recorder: recorderPart,
+};
+
+/** Runs reloads. Its own commit switches `PartContext.config`, so later parts of the list commit with the new one in use. */
+export const reloadPart = definePart('reload', {
+  uses: RELOAD_USES,
+  create: (daemon, uses) => new Reloader(daemon, uses),
+});
 
 export class Reloader implements Part {
   /** The configuration as it was last read, with the settings that wait for a restart. */
@@ -52,8 +66,8 @@ export class Reloader implements Part {
   private reading: Promise<void> = Promise.resolve();
 
   constructor(
-    private readonly daemon: Composition,
-    private readonly access: NodeAccess,
+    private readonly daemon: PartContext,
+    private readonly uses: Injected<typeof RELOAD_USES>,
   ) {
     this.loaded = daemon.config;
   }
@@ -67,7 +81,7 @@ export class Reloader implements Part {
   }
 
   commitReload(config: ClusterConfig): void {
-    this.access.command('reloadConfig', { config: withoutKey(config) }, () => this.daemon.useConfig(config));
+    this.uses.recorder.command('reloadConfig', { config: withoutKey(config) }, () => this.daemon.useConfig(config));
   }
 
   /** Goes through the cfg service, so that votequorum and clients that track `config.*` keys notice. */
@@ -78,7 +92,7 @@ export class Reloader implements Part {
       // The service queues reloads, and calls this at the end of ours.
       const done = (error: number, problem = this.outcome): void =>
         error === CsErrorCode.OK ? resolve(this.outcome) : reject(new Error(problem));
-      this.access.command('reloadHere', null, () => cfg.reloadHere(done));
+      this.uses.recorder.command('reloadHere', null, () => cfg.reloadHere(done));
     }).finally(() => force && this.forced--);
   }
 
@@ -87,37 +101,38 @@ export class Reloader implements Part {
     this.reading = this.reading.then(async () => {
       const read = await this.check();
       const recorded = { ...read, ...(read.config && { config: withoutKey(read.config) }) };
-      this.access.command('nextRead', recorded, () => done(read.config, read.problem, read.losses));
+      this.uses.recorder.command('nextRead', recorded, () => done(read.config, read.problem, read.losses));
     });
   };
 
   /** @param read the result of `readNext`; if missing, the configuration is read now */
   async run(progress: ReloadProgress, read?: ClusterConfig): Promise<void> {
-    const { daemon, access, substitute } = this;
+    const { daemon, substitute } = this;
+    const { network, exposure, recorder } = this.uses;
     const finish = (error: number, problem?: string): void => {
       this.isRunning = false;
-      access.command('reloadFinished', { error, ...(problem !== undefined && { problem }) }, () =>
+      recorder.command('reloadFinished', { error, ...(problem !== undefined && { problem }) }, () =>
         progress.finished(error, problem),
       );
     };
     this.isRunning = true;
     try {
       // Before anything slow: the other nodes change their keys now.
-      const { keys, readEncryption } = daemon.get(networkPart);
+      const { keys, readEncryption } = network;
       // Awaited in either case, because the caller is inside a recorded input, and those do not nest.
       const encryption = await (substitute?.totem ?? readEncryption());
       // The ring would drop its encryption even if the reload were then refused.
       if (encryption.cryptoCipher === 'none' && daemon.config.totem.cryptoCipher !== 'none')
-        await daemon.find(exposurePart)?.checkReload?.(substitute ?? read ?? (await this.read()));
+        await exposure?.checkReload?.(substitute ?? read ?? (await this.read()));
       keys.load(encryption);
-      access.command('reloadKey', { wanted: keys.wanted }, () => progress.keyLoaded());
+      recorder.command('reloadKey', { wanted: keys.wanted }, () => progress.keyLoaded());
       const loaded = substitute ?? read ?? (await this.read());
       const { config, changes, notApplied, pending } = reloadConfig(daemon.config, loaded, substitute !== undefined);
       const text = substitute === undefined ? await this.readText() : this.loadedText;
       // The nodes have agreed on the other two.
       const losses = (substitute ?? read) ? undefined : await this.lossesOf(config, text);
       if (losses !== undefined) throw new Error(losses);
-      await reloadParts(daemon.parts, config, () => access.command('reloadParsed', null, () => progress.parsed()));
+      await reloadParts(daemon.parts, config, () => recorder.command('reloadParsed', null, () => progress.parsed()));
       this.loaded = loaded;
       this.loadedText = text;
       this.pending = pending;
@@ -151,7 +166,7 @@ export class Reloader implements Part {
   /** The reason to refuse a reload that nobody has forced. Each node may be reloading, so none counts on another's copy. */
   private async lossesOf(next: ClusterConfig, text: string | undefined): Promise<string | undefined> {
     if (this.forced > 0) return undefined;
-    const losses = await this.daemon.get(pluginsPart).plugins.lossesOf(next, text);
+    const losses = await this.uses.plugins.plugins.lossesOf(next, text);
     const stored = { config: this.loaded, text: this.loadedText };
     for (const part of this.daemon.parts)
       losses.push(...((await part.reloadRisks?.({ config: next, text }, stored)) ?? []));
@@ -159,14 +174,12 @@ export class Reloader implements Part {
   }
 
   private readText(): Promise<string | undefined> {
-    const { readText = () => readFile(this.daemon.config.file).then(decodeConfig) } = this.daemon.get(
-      dependencies.options,
-    );
+    const { readText = () => readFile(this.daemon.config.file).then(decodeConfig) } = this.uses.options;
     return readText().catch(() => undefined);
   }
 
   private async read(): Promise<ClusterConfig> {
-    const { readConfig } = this.daemon.get(dependencies.options);
+    const { readConfig } = this.uses.options;
     return readConfig ? readConfig() : (await loadConfig(this.daemon.config.file)).config;
   }
 }

@@ -20,23 +20,25 @@ const POLL_MS = 50;
  * wait for the reset. But sbd sees a healthy cluster again, and resets nothing: the resources then run twice. Corosync avoids that only
  * because its links need most of a token timeout to come up.
  */
-export const sbdPart = definePart('sbd', (daemon): Part => {
-  const { config } = daemon;
-  // Pacemaker connects only to the host's default daemon.
-  const servesPacemaker =
-    config.system.instance === undefined && hasHostNames(daemon.get(dependencies.options).socketPath);
-  if (!servesPacemaker || findProcess('sbd') === undefined) return {};
-  const hasPacemaker = findProcess('pacemakerd') !== undefined;
-  return joinWithController(daemon.get(peersPart).bindings.transport, {
-    nodeId: config.localNode.nodeId,
-    // The others exclude a silent node only after `consensus` more.
-    limitMs: config.totem.tokenMs,
-    hasController: () => nodesIn(KNOWN_GROUPS.pacemakerController, daemon).length > 0,
-    // Pacemaker does nothing before its controller has connected, but other programs would start work and fence the healthy nodes.
-    mayActAlone: () => !hasPacemaker && daemon.node.host.engine(QUORUM)?.quorate === true,
-    clock: nodeClock,
-    log: daemon.log,
-  });
+export const sbdPart = definePart('sbd', {
+  uses: { options: dependencies.options, peers: peersPart },
+  create: (daemon, { options, peers }): Part => {
+    const { config } = daemon;
+    // Pacemaker connects only to the host's default daemon.
+    const servesPacemaker = config.system.instance === undefined && hasHostNames(options.socketPath);
+    if (!servesPacemaker || findProcess('sbd') === undefined) return {};
+    const hasPacemaker = findProcess('pacemakerd') !== undefined;
+    return joinWithController(peers.bindings.transport, {
+      nodeId: config.localNode.nodeId,
+      // The others exclude a silent node only after `consensus` more.
+      limitMs: config.totem.tokenMs,
+      hasController: () => nodesIn(KNOWN_GROUPS.pacemakerController, daemon).length > 0,
+      // Pacemaker does nothing before its controller has connected, but other programs would start work and fence the healthy nodes.
+      mayActAlone: () => !hasPacemaker && daemon.node.host.engine(QUORUM)?.quorate === true,
+      clock: nodeClock,
+      log: daemon.log,
+    });
+  },
 });
 
 interface Wait {

@@ -7,33 +7,36 @@ import { prepareDirectory } from '../../client/protocol/socket-path.js';
 import { streamPath } from '../../client/protocol/stream.js';
 import { accessRules } from './access.js';
 import { dependencies } from './dependencies.js';
-import { definePart, type Composition, type Part } from './part.js';
+import { definePart, type Part, type PartContext } from './part.js';
 
 /** The stream socket. Without the addon it is the node's only socket, and serves everything to the node's own user. */
-export const streamPart = definePart('stream socket', (daemon): Part => {
-  const { socketPath } = daemon.get(dependencies.options);
-  let server: StreamServer | undefined;
-  return {
-    start: async () => {
-      const [native, log, path] = [optionalNative(), daemon.loggerOf('IPC'), streamPath(socketPath)];
-      prepareDirectory(socketPath);
-      server = new StreamServer({ gate: daemon.node.clients, log, access: native && accessOf(daemon, native) });
-      try {
-        await server.listen(path);
-      } catch (error) {
-        const text = `clients cannot be served at ${path}: ${messageOf(error)}`;
-        if (native === undefined) throw new Error(text, { cause: error });
-        log.log(
-          'warning',
-          `${text}. Containers need that socket: give its directory to the daemon's user, and restart`,
-        );
-      }
-    },
-    stop: () => server?.close(),
-  };
+export const streamPart = definePart('stream socket', {
+  uses: { options: dependencies.options },
+  create: (daemon, { options }): Part => {
+    const { socketPath } = options;
+    let server: StreamServer | undefined;
+    return {
+      start: async () => {
+        const [native, log, path] = [optionalNative(), daemon.loggerOf('IPC'), streamPath(socketPath)];
+        prepareDirectory(socketPath);
+        server = new StreamServer({ gate: daemon.node.clients, log, access: native && accessOf(daemon, native) });
+        try {
+          await server.listen(path);
+        } catch (error) {
+          const text = `clients cannot be served at ${path}: ${messageOf(error)}`;
+          if (native === undefined) throw new Error(text, { cause: error });
+          log.log(
+            'warning',
+            `${text}. Containers need that socket: give its directory to the daemon's user, and restart`,
+          );
+        }
+      },
+      stop: () => server?.close(),
+    };
+  },
 });
 
-function accessOf(daemon: Composition, native: NativeAddon): StreamAccess {
+function accessOf(daemon: PartContext, native: NativeAddon): StreamAccess {
   const { hub, host } = daemon.node;
   const [rules, limit] = [accessRules(daemon), descriptorLimit()];
   // The other services trust a client's pid, or control the host.

@@ -12,20 +12,24 @@ import type { Overview } from '../../client/protocol/overview.js';
 import { basicFaults } from '../process/basic-faults.js';
 import { dependencies } from './dependencies.js';
 import { helperPart } from './machine.js';
-import { definePart, type Composition, type Part } from './part.js';
+import { definePart, type PartContext, type Part, type Injected } from './part.js';
 import { pluginsPart } from './reload.js';
 
 const MAX_RUN_MS = 60_000;
 
-export const validationPart = definePart('validation', (daemon) => new Validation(daemon));
+const VALIDATION_USES = { options: dependencies.options, plugins: pluginsPart, helper: helperPart };
+
+export const validationPart = definePart('validation', {
+  uses: VALIDATION_USES,
+  create: (daemon, uses): Validation => new HostValidation(daemon, uses),
+});
 
 /** A ring node's access to the validator. It also reports the hazards of the running configuration. */
-export class Validation implements Part {
+export abstract class Validation implements Part {
   private hazards: readonly string[] = [];
   private overlap: Overlap | undefined;
-  private runs = 0;
 
-  constructor(private readonly daemon: Composition) {}
+  constructor(protected readonly daemon: PartContext) {}
 
   start(): void {
     this.configChanged(this.daemon.config);
@@ -48,10 +52,6 @@ export class Validation implements Part {
     };
   }
 
-  basicFaults(config: ClusterConfig): Fault[] {
-    return basicFaults(config, { role: { isInNodelist: true, isLatencyCritical: true } });
-  }
-
   /** The unknown parameters that a file adds. The validator is slow, so it runs only for a file with the section of a plugin that has a check. */
   async reloadRisks(next: Candidate, stored: Candidate): Promise<string[]> {
     const checked = this.daemon.node.host.services.filter(({ plugin }) => plugin.hostCheck !== undefined);
@@ -65,18 +65,40 @@ export class Validation implements Part {
     return textsOf(unknown.filter((fault) => !known.some((one) => isSameFault(one, fault))));
   }
 
-  /** Why the daemon would not start again with its present services; empty if it would. An embedded node has no files to check. */
+  abstract basicFaults(config: ClusterConfig): Fault[];
+
+  abstract allFaults(candidate: Candidate | Restart): Promise<Fault[]>;
+
+  /** Why the daemon would not start again with its present services; empty if it would. */
+  abstract restartProblem(): Promise<string>;
+}
+
+/** Checks a configuration against this host, with its plugins and agents. */
+class HostValidation extends Validation {
+  private runs = 0;
+
+  constructor(
+    daemon: PartContext,
+    private readonly uses: Injected<typeof VALIDATION_USES>,
+  ) {
+    super(daemon);
+  }
+
+  basicFaults(config: ClusterConfig): Fault[] {
+    return basicFaults(config, { role: { isInNodelist: true, isLatencyCritical: true } });
+  }
+
+  /** An embedded node has no files to check. */
   async restartProblem(): Promise<string> {
-    const { daemon } = this;
-    const { invocation } = daemon.get(dependencies.options);
+    const { invocation } = this.uses.options;
     if (invocation === undefined) return '';
-    const running = daemon.get(pluginsPart).plugins.runningSpecifiers;
+    const running = this.uses.plugins.plugins.runningSpecifiers;
     return textsOf(await this.allFaults({ ...invocation, running })).join('; ');
   }
 
   /** Runs the whole validator at ordinary priority. One that hangs is killed, with the agents that it has started. */
   allFaults(candidate: Candidate | Restart): Promise<Fault[]> {
-    const { helper } = this.daemon.get(helperPart);
+    const { helper } = this.uses.helper;
     const mark = `${helper.mark}/ validator/${++this.runs}/`;
     const command = { ...validatorCommand(candidate), output: true };
     const output: Uint8Array[] = [];

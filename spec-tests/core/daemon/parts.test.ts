@@ -1,7 +1,16 @@
+import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import type { ClusterConfig } from '../../../core/daemon/config/model.js';
 import type { DaemonActions } from '../../../core/daemon/parts/dependencies.js';
-import { Composition, definePart, type Part } from '../../../core/daemon/parts/part.js';
+import {
+  Composition,
+  definePart,
+  defineKey,
+  later,
+  optional,
+  type Part,
+  type PartDefinition,
+} from '../../../core/daemon/parts/part.js';
 import { NO_RECORDER, recorderPart } from '../../../core/daemon/parts/recorder.js';
 import { reloadParts } from '../../../core/daemon/parts/reload.js';
 import { actionsPart } from '../../../core/daemon/parts/services.js';
@@ -44,13 +53,37 @@ describe('the services of a ring node', () => {
 });
 
 describe('the parts of a daemon', () => {
-  it('are built once, on first use, and are called in the order of the list', async () => {
-    const built: Part[] = [];
-    const second = definePart('second', (): Part => built[built.push({}) - 1]!);
-    const first = definePart('first', (daemon): Part => (daemon.get(second), built[built.push({}) - 1]!));
+  async function built(...definitions: PartDefinition[]): Promise<Composition> {
     const daemon = new Composition((await load(conf())).config, () => silentLogger, []);
-    await daemon.build([first, second], 'create');
-    expect(daemon.parts).to.have.ordered.members(built.reverse()).and.have.length(2);
+    await daemon.build(definitions, 'create');
+    return daemon;
+  }
+
+  it('are built once, after the parts that they use, and are called in the order of the list', async () => {
+    const parts: Part[] = [];
+    const create = (): Part => parts[parts.push({}) - 1]!;
+    const second = definePart('second', { create });
+    const daemon = await built(definePart('first', { uses: { second }, create }), second);
+    expect(daemon.parts).to.have.ordered.members(parts.reverse()).and.have.length(2);
+  });
+
+  it('get undefined for an optional part that the role lacks, and are refused without a required one', async () => {
+    const absent = definePart('absent', { create: (): Part => ({}) });
+    const create = (_daemon: unknown, uses: object): Part & { uses: object } => ({ uses });
+    const tolerant = definePart('tolerant', { uses: { absent: optional(absent) }, create });
+    expect((await built(tolerant)).get(tolerant).uses).to.deep.equal({ absent: undefined });
+    await rejects(built(definePart('strict', { uses: { absent }, create })), /absent/);
+  });
+
+  it('can use each other if one declares the other as a getter', async () => {
+    const key = defineKey<{ readonly first: Part }>('second');
+    const first = definePart('first', {
+      uses: { second: later(key) },
+      create: (_daemon, uses) => ({ ...uses, services: [] }),
+    });
+    const second = definePart(key, { uses: { first }, create: (_daemon, uses) => ({ ...uses, services: [] }) });
+    const part = (await built(first, second)).get(first);
+    expect(part.second().first).to.equal(part);
   });
 
   for (const [failing, expected] of [

@@ -2,10 +2,10 @@ import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY } from '../../../base/cluster-d
 import type { ClusterConfig } from '../../../daemon/config/model.js';
 import type { Plugin } from '../../../host/contract/plugin.js';
 import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../engine/index.js';
-import type { Composition } from '../../../daemon/parts/part.js';
+import type { PartContext } from '../../../daemon/parts/part.js';
 
 /** @param isDurable the node runs the coordination service */
-export function clusterMapServices(daemon: Composition, isDurable: boolean): Plugin[] {
+export function clusterMapServices(daemon: PartContext, isDurable: boolean): Plugin[] {
   const { system, totem } = daemon.config;
   if (!system.clusterMap) return [];
   const others = daemon.configured.map(({ request }) => request.plugin.service);

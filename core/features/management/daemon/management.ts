@@ -6,21 +6,18 @@ import { MANAGED_CONFIG, codeOf, refused, type Outcome, type Request } from '../
 import { managementPlugin, MANAGER } from '../engine/index.js';
 import { isChorale } from '../../../services/tuning/index.js';
 import { keyIdOf, withSecret } from '../../../daemon/encryption/secret.js';
-import { dependencies } from '../../../daemon/parts/dependencies.js';
-import { exposurePart } from '../../../daemon/parts/exposure.js';
-import { portsPart } from '../../../daemon/parts/machine.js';
-import { cfgOf, networkPart } from '../../../daemon/parts/network.js';
-import type { Composition, Part } from '../../../daemon/parts/part.js';
-import { pluginsPart, reloadPart } from '../../../daemon/parts/reload.js';
-import { validationPart } from '../../../daemon/parts/validation.js';
+import type { PortsPart } from '../../../daemon/parts/machine.js';
+import { cfgOf } from '../../../daemon/parts/network.js';
+import type { Part, PartContext } from '../../../daemon/parts/part.js';
 import { managedConfigOf, type ConfigWork } from './capability.js';
 import { type ConfigHost, localConfigHost } from './config-host.js';
 import { Invitations } from './join/invitations.js';
 import { NodeConfig, type Caller } from './node-config.js';
 import { push } from './push.js';
+import type { ManagementUses } from './part.js';
 
 /** The service and its capability. A replay has no `work`. */
-export function serviceOf(daemon: Composition, work?: ConfigWork): Part {
+export function serviceOf(daemon: PartContext, { ports }: PortsPart, work?: ConfigWork): Part {
   return {
     services: [
       managementPlugin({
@@ -29,14 +26,14 @@ export function serviceOf(daemon: Composition, work?: ConfigWork): Part {
         services: () => daemon.node.host.services,
       }),
     ],
-    capabilities: provide(MANAGED_CONFIG, (user) => managedConfigOf(user, daemon.get(portsPart).ports, work)),
+    capabilities: provide(MANAGED_CONFIG, (user) => managedConfigOf(user, ports, work)),
   };
 }
 
-export function managementOf(daemon: Composition, host = localConfigHost): Part {
-  const management = new Management(daemon, host);
+export function managementOf(daemon: PartContext, uses: ManagementUses, host = localConfigHost): Part {
+  const management = new Management(daemon, uses, host);
   return {
-    ...serviceOf(daemon, management.config),
+    ...serviceOf(daemon, uses.ports, management.config),
     configChanged: () => management.config.reloaded(),
     stop: () => management.invitations.close(),
     control: { manage: (request, gone) => management.manage(request, gone) },
@@ -51,28 +48,29 @@ class Management {
   private readonly progress = new Map<string, string>();
 
   constructor(
-    private readonly daemon: Composition,
+    private readonly daemon: PartContext,
+    private readonly uses: ManagementUses,
     host: ConfigHost,
   ) {
     const { log } = daemon;
-    const { loadSource = loadConfig } = daemon.get(dependencies.options);
+    const { loadSource = loadConfig } = uses.options;
     const running = () => daemon.config;
     this.config = new NodeConfig(
       {
         running,
         log,
         load: loadSource,
-        exposure: () => daemon.find(exposurePart)?.reason(),
+        exposure: () => uses.exposure.reason(),
         checkReload: async (next) => {
           for (const part of daemon.parts) await part.checkReload?.(next);
         },
-        lossesOf: (...change) => daemon.get(pluginsPart).plugins.lossesOf(...change),
-        validator: () => daemon.get(validationPart),
-        reloader: () => daemon.get(reloadPart),
+        lossesOf: (...change) => uses.plugins.plugins.lossesOf(...change),
+        validator: uses.validation,
+        reloader: () => uses.reloader,
         connectivity: () => ({
           members: daemon.node.members,
-          isUp: (nodeId, link) => daemon.get(networkPart).links?.statistics(nodeId, link)?.isUp === true,
-          pathMtu: (nodeId, link) => daemon.get(networkPart).links?.statistics(nodeId, link)?.pathMtu ?? 0,
+          isUp: (nodeId, link) => uses.network.links?.statistics(nodeId, link)?.isUp === true,
+          pathMtu: (nodeId, link) => uses.network.links?.statistics(nodeId, link)?.pathMtu ?? 0,
         }),
         nodeReferences: () =>
           daemon.node.host.services.flatMap((service) => {
@@ -81,7 +79,7 @@ class Management {
               ? [(...args: Parameters<typeof hook>) => service.watched('nodeReferences', () => hook(...args))]
               : [];
           }),
-        shutdown: (reason) => daemon.get(dependencies.shutdown)(0, reason),
+        shutdown: (reason) => uses.shutdown(0, reason),
       },
       host,
     );
@@ -132,7 +130,7 @@ class Management {
   private key(): string | undefined {
     const { keySource, cryptoCipher, cryptoHash } = this.daemon.config.totem;
     if (keySource === undefined) return undefined;
-    const { sending, wanted } = this.daemon.get(networkPart).keys;
+    const { sending, wanted } = this.uses.network.keys;
     return withSecret(keySource, cryptoCipher, (key) => {
       if (sending === wanted && keyIdOf(cryptoCipher, cryptoHash, key) === sending) return key.toString('base64');
       throw new Error('the key file is not the key in use: finish the key rotation, and try again');

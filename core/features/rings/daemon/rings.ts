@@ -21,14 +21,14 @@ import { widePlugin, WIDE, type WideEngine } from '../wide/index.js';
 import { RING_LINKS, type RingLinks } from '../wide/links.js';
 import { WIDE_LIST, type ListHost } from '../wide/list.js';
 import { requireKey } from '../../../daemon/node-transport.js';
-import { machinePart, portsPart } from '../../../daemon/parts/machine.js';
-import type { Composition, Part } from '../../../daemon/parts/part.js';
-import { actionsPart } from '../../../daemon/parts/services.js';
+import type { Part, PartContext } from '../../../daemon/parts/part.js';
+import type { Store } from '../../../base/store.js';
 import { AnnouncementSocket, isWildcard } from './announcement-socket.js';
 import { openBackboneLink } from './backbone-link.js';
 import { BackboneKeys, readRingsKeys, type RingsKey } from './keys.js';
 import { RINGS_METRICS } from './metrics.js';
 import { Seeds } from './seeds.js';
+import type { RingsUses, WideServiceUses } from './part.js';
 
 /** A ring that no `ring` section names is shown as unreachable for this long. */
 const REMEMBER_MS = 3_600_000;
@@ -36,10 +36,10 @@ const ADDRESS_RETRY_MS = 2000;
 
 type ListInForce = Pick<RingDescription, 'wide'>;
 
-export function ringsOf(daemon: Composition): Part<RingsKey[]> {
-  const rings = new Rings(daemon);
+export function ringsOf(daemon: PartContext, uses: RingsUses): Part<RingsKey[]> {
+  const rings = new Rings(daemon, uses.machine.bindings!.store!);
   return {
-    ...serviceOf(daemon, rings),
+    ...serviceOf(daemon, uses, rings),
     extendOverview: (overview) => ({ ...overview, rings: rings.view }),
     metrics: RINGS_METRICS,
     start: () => rings.start(),
@@ -52,10 +52,10 @@ export function ringsOf(daemon: Composition): Part<RingsKey[]> {
 
 /** The wide service, and its links to other rings. Their events are recorded at the ports, so a replay has no `rings`. */
 export function serviceOf(
-  daemon: Composition,
+  daemon: PartContext,
+  { ports: { ports }, actions: { actions } }: WideServiceUses,
   rings?: Rings,
 ): Pick<Part, 'services' | 'capabilities' | 'configChanged'> {
-  const { ports } = daemon.get(portsPart);
   const connector = (): Connector | undefined => rings?.connector;
   let reloaded: (() => void) | undefined;
   const listOf = (user: CapabilityUser): ListHost => ({
@@ -65,7 +65,7 @@ export function serviceOf(
       user.onEnd(() => (reloaded = undefined));
     },
     announce: (wide) => rings?.configure({ wide }),
-    reform: () => daemon.get(actionsPart).actions.reform(),
+    reform: () => actions.reform(),
   });
   const linksOf = (user: CapabilityUser): RingLinks => ({
     listen: (heard, backbone) => {
@@ -109,7 +109,10 @@ class Rings {
   private connected: readonly string[] = [];
   private readonly connectedAt = new Map<string, number>();
 
-  constructor(private readonly daemon: Composition) {
+  constructor(
+    private readonly daemon: PartContext,
+    private readonly store: Store,
+  ) {
     this.keys = requireKey(() => readRingsKeys(daemon.config));
   }
 
@@ -192,7 +195,7 @@ class Rings {
       entropy: new NodeEntropy(),
       cipher: sodiumCipher,
       log,
-      store: this.daemon.get(machinePart).bindings!.store!,
+      store: this.store,
       multicast: (bytes) => socket.multicast(bytes),
       hearMulticast: (isWanted) => socket.hearMulticast(isWanted),
       unicast: (bytes, to) => socket.unicast(bytes, to),

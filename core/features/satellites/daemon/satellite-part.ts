@@ -41,33 +41,36 @@ function refuseClusterServices(host: PluginHost): void {
 export const sectionOf = (config: ClusterConfig) => config.satellite!;
 
 /** These services show the parent's ring, or the local machine. */
-export const satellitePart = definePurePart('satellite services', (daemon): Part => {
-  const tunnel = new Tunnel();
-  const link = {
-    streams: new NodeStreams(),
-    cipher: sodiumCipher,
-    key: requireKey(() => readOwnKey(sectionOf(daemon.config))),
-    name: sectionOf(daemon.config).name,
-    parents: () => sectionOf(daemon.config).parents,
-    prefers: () => sectionOf(daemon.config).prefers,
-  };
-  return {
-    services: [
-      daemon.get(cmapPart).service(true),
-      cfgPlugin(daemon.get(actionsPart).actions, new ParentNetwork(daemon.map)),
-      satelliteCpgPlugin(),
-      quorumPlugin(true, true),
-      votequorumObserverPlugin(),
-      monPlugin(),
-      wdPlugin(),
-      satellitePlugin(link, tunnel),
-    ],
-    extendOverview: (overview) => withSatellites(daemon.node, overview),
-    attach: ({ hub, host }) => {
-      tunnel.offerOn(hub, () => host.servicesChanged());
-      host.onServicesChanged(() => tunnel.registerMissing());
-      refuseClusterServices(host);
-    },
-    configChanged: ({ entries }) => replaceEntries(daemon.map, entries, SATELLITE_PREFIXES),
-  };
+export const satellitePart = definePurePart('satellite services', {
+  uses: { cmap: cmapPart, actions: actionsPart },
+  create: (daemon, { cmap, actions: { actions } }): Part => {
+    const tunnel = new Tunnel();
+    const link = {
+      streams: new NodeStreams(),
+      cipher: sodiumCipher,
+      key: requireKey(() => readOwnKey(sectionOf(daemon.config))),
+      name: sectionOf(daemon.config).name,
+      parents: () => sectionOf(daemon.config).parents,
+      prefers: () => sectionOf(daemon.config).prefers,
+    };
+    return {
+      services: [
+        cmap.service(true),
+        cfgPlugin(actions, new ParentNetwork(daemon.map)),
+        satelliteCpgPlugin(),
+        quorumPlugin(true, true),
+        votequorumObserverPlugin(),
+        monPlugin(),
+        wdPlugin(),
+        satellitePlugin(link, tunnel),
+      ],
+      extendOverview: (overview) => withSatellites(daemon.node, overview),
+      attach: ({ hub, host }) => {
+        tunnel.offerOn(hub, () => host.servicesChanged());
+        host.onServicesChanged(() => tunnel.registerMissing());
+        refuseClusterServices(host);
+      },
+      configChanged: ({ entries }) => replaceEntries(daemon.map, entries, SATELLITE_PREFIXES),
+    };
+  },
 });

@@ -10,15 +10,14 @@ import { SATELLITE_PARENT } from '../engine/tokens.js';
 import { withSatellites } from './satellite-view.js';
 import { rulesOf, ServerThread } from './server-thread.js';
 import { portsPart } from '../../../daemon/parts/machine.js';
-import { definePart, type Composition, type Part } from '../../../daemon/parts/part.js';
+import { definePart, type Part, type PartContext } from '../../../daemon/parts/part.js';
 
 /** Serves satellites, if the configuration has a `satellites` section. */
-export const satelliteServerPart = definePart(
-  'satellite server',
-  (daemon): Part<ServerRules | undefined> => {
+export const satelliteServerPart = definePart('satellite server', {
+  uses: { ports: portsPart },
+  create: (daemon, { ports: { ports } }): Part<ServerRules | undefined> => {
     const { satellites, localNode } = daemon.config;
     if (satellites === undefined) return {};
-    const { ports } = daemon.get(portsPart);
     const server = requireKey(() => new ServerThread(localNode.nodeId, satellites, ports, loadNative(), daemon.log));
     return {
       services: servicesOf(daemon),
@@ -32,18 +31,21 @@ export const satelliteServerPart = definePart(
       commitReload: (_next, rules) => rules && server.setRules(rules),
     };
   },
-  (daemon) => ({
-    services: servicesOf(daemon),
-    capabilities: provide(SATELLITE_LINKS, (user): SatelliteLinks => ({
-      open: (listener) => {
-        daemon.get(portsPart).ports.open(user, 'a report of satellites', listener);
-        return { order: () => undefined, close: () => undefined };
-      },
-    })),
-  }),
-);
+  replay: {
+    uses: { ports: portsPart },
+    create: (daemon, { ports: { ports } }) => ({
+      services: servicesOf(daemon),
+      capabilities: provide(SATELLITE_LINKS, (user): SatelliteLinks => ({
+        open: (listener) => {
+          ports.open(user, 'a report of satellites', listener);
+          return { order: () => undefined, close: () => undefined };
+        },
+      })),
+    }),
+  },
+});
 
-function servicesOf(daemon: Composition): Plugin[] {
+function servicesOf(daemon: PartContext): Plugin[] {
   const { satellites, quorum } = daemon.config;
   if (satellites === undefined) return [];
   const plugin = satellitesPlugin({

@@ -16,16 +16,16 @@ import { nodeOptionsOf, peersOf, ringParametersOf } from '../../../daemon/node-o
 import { exposurePart } from '../../../daemon/parts/exposure.js';
 import { capabilitiesPart } from '../../../daemon/parts/machine.js';
 import { networkPart, peersPart } from '../../../daemon/parts/network.js';
-import type { Part, PartDefinition } from '../../../daemon/parts/part.js';
+import { definePart, type Part, type PartDefinition, type PartFactory } from '../../../daemon/parts/part.js';
 import { peerStatesPart } from '../../../daemon/parts/peer-states.js';
 import { NO_RECORDER, recorderPart } from '../../../daemon/parts/recorder.js';
 import { pluginsPart, reloadPart } from '../../../daemon/parts/reload.js';
-import { actionsPart, nodePart } from '../../../daemon/parts/services.js';
+import { actionsPart, nodePart, type ActionsPart } from '../../../daemon/parts/services.js';
 import { storedStatesPart } from '../../../daemon/parts/stored-services.js';
 import { Validation, validationPart } from '../../../daemon/parts/validation.js';
 import { tuningLimitsOf } from '../../../daemon/tuning-limits.js';
 import { managementOf } from '../../../features/management/daemon/management.js';
-import { managementPart } from '../../../features/management/daemon/part.js';
+import { managementPart, MANAGEMENT_USES } from '../../../features/management/daemon/part.js';
 import { DEFAULT_NETMTU } from '../../../daemon/node/node-options.js';
 import { DEPLOYMENTS } from '../../../client/protocol/deployment.js';
 import { ringNode } from '../../../roles/ring-node.js';
@@ -34,6 +34,7 @@ import { LeaseTable } from '../../../totem/failure/lease-table.js';
 import { SimProcessHelper } from '../machine/process-helper.js';
 import { provide, PEER_STATES, STORED_STATES, createCapability } from '../../../host/contract/capabilities.js';
 import { tokens } from '../../../host/contract/tokens.js';
+import type { ConfigHost } from '../../../features/management/daemon/config-host.js';
 import { configFilesOf } from './config-files.js';
 import type { SimDaemon } from './daemon.js';
 
@@ -46,25 +47,29 @@ const RECEIVE_BUFFER_BYTES = 8 * 1024 * 1024;
 const UNCHANGED: readonly PartDefinition[] = [exposurePart, pluginsPart, reloadPart, nodePart];
 
 /** The parts that use the host, with their counterparts on a simulated machine. */
-const REPLACED = new Map<PartDefinition, (daemon: SimDaemon) => Part | Promise<Part>>([
-  [networkPart, network],
-  [recorderPart, ({ process }) => ({ ...NO_RECORDER, clock: process.clock })],
-  [peersPart, peers],
-  [actionsPart, actions],
-  [managementPart, management],
-  [capabilitiesPart, capabilities],
-  [serviceThreadsPart, serviceEnvironment],
-  [deploymentPart, deployment],
-  [validationPart, (daemon) => new FileValidation(daemon)],
-  [peerStatesPart, peerStates],
-  [storedStatesPart, storedStates],
-]);
+function substitutesOf(daemon: SimDaemon): Map<PartDefinition, PartFactory> {
+  const from = (create: (daemon: SimDaemon) => Part): PartFactory => ({ create: () => create(daemon) });
+  return new Map<PartDefinition, PartFactory>([
+    [networkPart, from(network)],
+    [recorderPart, from(({ process }) => ({ ...NO_RECORDER, clock: process.clock }))],
+    [peersPart, from(peers)],
+    [actionsPart, actions],
+    [managementPart, management(daemon)],
+    [capabilitiesPart, from(capabilities)],
+    [serviceThreadsPart, from(serviceEnvironment)],
+    [deploymentPart, from(deployment)],
+    [validationPart, { create: () => new FileValidation(daemon) }],
+    [peerStatesPart, from(peerStates)],
+    [storedStatesPart, from(storedStates)],
+  ]);
+}
 
 /** The parts of a ring node. One that neither table names is built as for a replay, which omits it if it only does I/O. */
 export function partsOf(daemon: SimDaemon): PartDefinition[] {
+  const substitutes = substitutesOf(daemon);
   return ringNode.parts.flatMap((part) => {
-    const create = REPLACED.get(part) ?? (UNCHANGED.includes(part) ? part.create : part.replay);
-    return create === undefined ? [] : { token: part.token, create: () => create(daemon) };
+    const factory = substitutes.get(part) ?? (UNCHANGED.includes(part) ? part : part.replay);
+    return factory === undefined ? [] : definePart(part, factory);
   });
 }
 
@@ -113,23 +118,27 @@ function peers(daemon: SimDaemon): Part {
 }
 
 /** The daemon's own actions, except the two that would write into the real state directory. */
-function actions(daemon: SimDaemon): Part {
-  const part = actionsPart.create(daemon) as Awaited<ReturnType<typeof actionsPart.create>>;
-  part.actions.dumpState = part.actions.dumpFlightData = () => undefined;
-  return part;
-}
+const actions: PartFactory = {
+  ...actionsPart,
+  create: (daemon, uses) => {
+    const part = actionsPart.create(daemon, uses) as ActionsPart;
+    part.actions.dumpState = part.actions.dumpFlightData = () => undefined;
+    return part;
+  },
+};
 
-function management(daemon: SimDaemon): Part {
+function management(daemon: SimDaemon): PartFactory<Part, typeof MANAGEMENT_USES> {
   const { config, host, delay } = daemon;
-  if (!config.system.manageConfig) return {};
-  return managementOf(daemon, {
+  if (!config.system.manageConfig) return { create: () => ({}) };
+  const configHost: ConfigHost = {
     files: configFilesOf(host.machine, delay),
     environment: () => host.environment,
     now: () => Math.round(daemon.process.clock.now()),
     delay,
     keyIdOf,
     writeOwner: async () => undefined,
-  });
+  };
+  return { uses: MANAGEMENT_USES, create: (_daemon, uses) => managementOf(daemon, uses, configHost) };
 }
 
 function capabilities({ map, process, host: { machine } }: SimDaemon): Part {

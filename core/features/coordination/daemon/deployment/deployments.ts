@@ -2,9 +2,7 @@ import { join } from 'node:path';
 import { messageOf } from '../../../../base/errors.js';
 import { diskDirectoryOf } from '../../../../base/service-disk.js';
 import { SERVICE_IDS } from '../../../../base/service-table.js';
-import { capabilitiesPart, portsPart } from '../../../../daemon/parts/machine.js';
-import type { Composition } from '../../../../daemon/parts/part.js';
-import { recorderPart } from '../../../../daemon/parts/recorder.js';
+import type { PartContext } from '../../../../daemon/parts/part.js';
 import { DISK, createCapability, type CapabilityUser } from '../../../../host/contract/capabilities.js';
 import type { HostedService } from '../../../../host/hosted-service.js';
 import { syncDirectory } from '../../../../platform/durable-file.js';
@@ -18,6 +16,7 @@ import { DEPLOYMENT_STORE } from '../../../../host/contract/roles.js';
 import { DEPLOYMENT_ENGINE } from '../../deployment/token.js';
 import { Bundles } from './bundles.js';
 import { Requests } from './requests.js';
+import type { DeploymentUses } from './part.js';
 
 const UNOBSERVED: Progress = { waiting: '', end: () => undefined };
 
@@ -28,7 +27,8 @@ export class Deployments implements DeploymentNode {
   readonly awaited: Set<string>;
 
   constructor(
-    readonly daemon: Composition,
+    readonly daemon: PartContext,
+    private readonly uses: DeploymentUses,
     readonly mode: { readonly isDevelopment: boolean; readonly isReplay: boolean; readonly awaited: readonly string[] },
   ) {
     this.awaited = new Set(mode.awaited);
@@ -64,7 +64,7 @@ export class Deployments implements DeploymentNode {
   command(command: DeploymentCommand, progress?: Progress): void {
     const { node } = this.daemon;
     if (node.state === 'crashed' || node.state === 'left') return;
-    this.daemon.get(recorderPart).command('deployment', command, () => this.perform(command, progress));
+    this.uses.recorder.command('deployment', command, () => this.perform(command, progress));
   }
 
   perform(command: DeploymentCommand, progress = UNOBSERVED): void {
@@ -78,7 +78,7 @@ export class Deployments implements DeploymentNode {
 
   effectsFor(user: CapabilityUser): DeploymentActions {
     const { daemon } = this;
-    const { ports } = daemon.get(portsPart);
+    const { ports } = this.uses.ports;
     /** A replay does no work, because the recording has the outcome. */
     const report = (what: string, done: (problem?: string) => void, work: () => Promise<unknown>): void => {
       const port = ports.once<{ problem?: string }>(user, what, ({ problem }) => done(problem));
@@ -98,7 +98,7 @@ export class Deployments implements DeploymentNode {
         }),
       deleteState: (service, done) => {
         const { stateDir } = daemon.config.system;
-        const disk = createCapability(daemon.get(capabilitiesPart).capabilities, DISK, { ...user, service })!;
+        const disk = createCapability(this.uses.capabilities.capabilities, DISK, { ...user, service })!;
         // This waits for the last writes of the service, which would create the directory again.
         disk.submit({ op: 'list' }, () =>
           report('the deletion of a state', done, async () => {

@@ -3,11 +3,22 @@ import { join } from 'node:path';
 import { messageOf } from '../../../../base/errors.js';
 import { rethrowViolation } from '../../../../base/invariant.js';
 import { diskDirectoryOf } from '../../../../base/service-disk.js';
-import { definePart, type Composition, type Part, type PartDefinition } from '../../../../daemon/parts/part.js';
+import {
+  definePart,
+  type PartContext,
+  type Part,
+  type PartDefinition,
+  type Injected,
+} from '../../../../daemon/parts/part.js';
 import { provide, type CapabilityUser } from '../../../../host/contract/capabilities.js';
 import { DEPLOYMENTS } from '../../../../client/protocol/deployment.js';
 import { DEPLOYMENT_ACTIONS } from '../../deployment/contract.js';
+import { capabilitiesPart, portsPart } from '../../../../daemon/parts/machine.js';
+import { recorderPart } from '../../../../daemon/parts/recorder.js';
 import type { Deployments } from './deployments.js';
+
+const USES = { recorder: recorderPart, ports: portsPart, capabilities: capabilitiesPart };
+export type DeploymentUses = Injected<typeof USES>;
 
 export interface DeploymentPart extends Part {
   deployments(): Promise<Deployments>;
@@ -24,18 +35,18 @@ export function developmentDeploymentPart(awaited: readonly string[]): PartDefin
 }
 
 function partFor(isDevelopment: boolean, awaited: readonly string[] = []): PartDefinition<DeploymentPart> {
-  return definePart(
-    'deployment',
-    (daemon) => partOf(daemon, { isDevelopment, isReplay: false, awaited }),
-    (daemon) => partOf(daemon, { isDevelopment, isReplay: true, awaited }),
-  );
+  return definePart('deployment', {
+    uses: USES,
+    create: (daemon, uses) => partOf(daemon, uses, { isDevelopment, isReplay: false, awaited }),
+    replay: { uses: USES, create: (daemon, uses) => partOf(daemon, uses, { isDevelopment, isReplay: true, awaited }) },
+  });
 }
 
-function partOf(daemon: Composition, mode: Deployments['mode']): DeploymentPart {
+function partOf(daemon: PartContext, uses: DeploymentUses, mode: Deployments['mode']): DeploymentPart {
   let loaded: Deployments | undefined;
   const deployments = async (): Promise<Deployments> => {
     const { Deployments } = await import('./deployments.js');
-    return (loaded ??= new Deployments(daemon, mode));
+    return (loaded ??= new Deployments(daemon, uses, mode));
   };
   const load = (): Promise<void> =>
     deployments()

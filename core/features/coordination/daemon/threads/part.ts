@@ -1,19 +1,21 @@
-import { portsPart } from '../../../../daemon/parts/machine.js';
-import { definePart, type Composition, type Part } from '../../../../daemon/parts/part.js';
+import { portsPart, type PortsPart } from '../../../../daemon/parts/machine.js';
+import { definePart, type Part, type PartContext } from '../../../../daemon/parts/part.js';
 import { provide, type CapabilityUser } from '../../../../host/contract/capabilities.js';
 import { HeapPool } from '../../budget/heap-pool.js';
 import { SERVICE_ENVIRONMENT, type ServiceEnvironment } from '../../defined/environment.js';
 import { SERVICE_THREADS, type OpenThread } from '../../defined/thread.js';
 
 /** Lets defined services open their threads. A replay runs no handler, because the recording has the threads' events. */
-export const serviceThreadsPart = definePart(
-  'service threads',
-  (daemon) => partOf(daemon, (code, listener) => code.open(listener)),
-  (daemon) => partOf(daemon, () => ({ send: () => undefined, close: () => undefined })),
-);
+export const serviceThreadsPart = definePart('service threads', {
+  uses: { ports: portsPart },
+  create: (daemon, { ports }) => partOf(daemon, ports, (code, listener) => code.open(listener)),
+  replay: {
+    uses: { ports: portsPart },
+    create: (daemon, { ports }) => partOf(daemon, ports, () => ({ send: () => undefined, close: () => undefined })),
+  },
+});
 
-function partOf(daemon: Composition, open: OpenThread): Part {
-  const { ports } = daemon.get(portsPart);
+function partOf(daemon: PartContext, { ports }: PortsPart, open: OpenThread): Part {
   const capability = (user: CapabilityUser): OpenThread => {
     // An engine outlives many threads, each of which keeps its code in memory.
     const closers = new Set<() => void>();

@@ -4,8 +4,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../../../base/errors.js';
 import { KeyFile } from '../../../../platform/key-file.js';
 import { MAX_KEY_BYTES, keyIdOf } from '../../../../daemon/encryption/secret.js';
-import { networkPart } from '../../../../daemon/parts/network.js';
-import type { Composition } from '../../../../daemon/parts/part.js';
+import type { NetworkPart } from '../../../../daemon/parts/network.js';
+import type { PartContext } from '../../../../daemon/parts/part.js';
 import { unlessMissing } from '../../../../daemon/state/lock.js';
 import type { KeyOrder, KeyState } from '../../keys/coordinator.js';
 
@@ -18,7 +18,8 @@ export class LocalKey {
 
   /** Throws if the configuration does not allow a rotation. */
   constructor(
-    private readonly daemon: Composition,
+    private readonly daemon: PartContext,
+    private readonly network: NetworkPart,
     private readonly isMaster: boolean,
   ) {
     const { totem, satellites } = daemon.config;
@@ -39,7 +40,7 @@ export class LocalKey {
   async state(): Promise<KeyState> {
     const [installed, staged] = await Promise.all([this.read(this.file.path), this.read(this.file.next)]);
     if (installed === undefined) throw new Error(`${this.file.path} is missing: copy it from another node`);
-    const { sending, accepted } = this.daemon.get(networkPart).keys;
+    const { sending, accepted } = this.network.keys;
     return { installed: installed.id, staged: staged?.id, loaded: [...new Set([sending, ...accepted])] };
   }
 
@@ -71,13 +72,13 @@ export class LocalKey {
     if (installed !== id && staged !== id) throw new Error(`${this.file.next} has changed`);
     if (installed !== id) await this.file.install();
     if (this.isMaster) return;
-    const { keys, keysSeen } = this.daemon.get(networkPart);
+    const { keys, keysSeen } = this.network;
     keys.load(this.daemon.config.totem);
     keysSeen([]);
   }
 
   private async untilOnly(id: string): Promise<void> {
-    const { keys } = this.daemon.get(networkPart);
+    const { keys } = this.network;
     for (let waited = 0; keys.accepted.some((one) => one !== id); waited += POLL_MS) {
       if (waited >= SWITCH_MS) throw new Error(`the ring has not switched to key ${id}: see "chorale status"`);
       await delay(POLL_MS, undefined, { ref: false });

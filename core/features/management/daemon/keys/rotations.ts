@@ -3,8 +3,8 @@ import type { Socket } from 'node:net';
 import { messageOf } from '../../../../base/errors.js';
 import { rethrowViolation } from '../../../../base/invariant.js';
 import { failureDetectorOptionsOf } from '../../../../daemon/node-options.js';
-import { networkPart } from '../../../../daemon/parts/network.js';
-import type { Composition } from '../../../../daemon/parts/part.js';
+import type { NetworkPart } from '../../../../daemon/parts/network.js';
+import type { PartContext } from '../../../../daemon/parts/part.js';
 import { canonicalAddress } from '../../../../totem/net/failure-detector/options.js';
 import type { RotationReply, RotationRequest } from '../../../../client/protocol/management.js';
 import { KeyCoordinator, type KeyHolder, type KeyOrder, type KeyState } from '../../keys/coordinator.js';
@@ -37,7 +37,8 @@ export class Rotations {
   private queue: Promise<Answer> = Promise.resolve({});
 
   constructor(
-    private readonly daemon: Composition,
+    private readonly daemon: PartContext,
+    private readonly network: NetworkPart,
     private readonly filesChanged: () => Promise<void>,
   ) {}
 
@@ -57,7 +58,7 @@ export class Rotations {
   }
 
   async run({ action, satellites }: RotationRequest): Promise<RotationReply> {
-    const local = new LocalKey(this.daemon, satellites);
+    const local = new LocalKey(this.daemon, this.network, satellites);
     const nodeIds = this.listed();
     const channels = await Promise.allSettled(nodeIds.map((nodeId) => this.open(nodeId)));
     try {
@@ -108,7 +109,7 @@ export class Rotations {
       if (this.coordinator !== connection) throw new Error('another key rotation is running: wait for its end');
       if (order?.kind !== 'clean') this.checkNodes(nodeIds);
       if (satellites && this.daemon.config.satellites === undefined) return {};
-      const local = new LocalKey(this.daemon, satellites);
+      const local = new LocalKey(this.daemon, this.network, satellites);
       if (order !== undefined) await local.order(order).finally(this.filesChanged);
       if (order?.kind === 'stage')
         this.daemon.log.log('notice', `Key rotation: node ${nodeId} has sent ${local.file.next}`);
@@ -136,7 +137,7 @@ export class Rotations {
   }
 
   private tokens() {
-    return this.daemon.get(networkPart).keys.leaseKeys.flatMap((key) => (key === null ? [] : tokenOf(key)));
+    return this.network.keys.leaseKeys.flatMap((key) => (key === null ? [] : tokenOf(key)));
   }
 }
 
