@@ -60,11 +60,6 @@ export function remedyForMissing(service: string): string {
   return `add a "service" section with "name: chorale/${service}" to corosync.conf, and run "chorale reload"`;
 }
 
-/** @internal Whether a bundled service has commands to run in its replicated state. */
-export function carriesCommands(service: string): boolean {
-  return service === 'amf';
-}
-
 /** Resolves the names that Corosync 1 and openais have for bundled plugins: `openais_x` is `chorale/x`. Any other name stays. */
 export function bundledNameOf(name: string): string {
   return name === 'corosync_cman' ? 'chorale/cman' : name.replace(/^openais_([a-z]+)$/, 'chorale/$1');

@@ -30,6 +30,7 @@ export default definePlugin({
   auxiliaries: [storePlugin],
   check: ({ files, settings }) => problemsOfInitial(files, settings),
   hostCheck: moduleFile('./cli/host-check.js', import.meta.url),
+  carriesCommands: true,
   nodeReferences,
   ringExtensions: ['membershipHints', 'contact'],
   losses,

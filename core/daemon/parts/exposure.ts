@@ -1,7 +1,5 @@
-import { carriesCommands } from '../../base/service-table.js';
 import { exposureOf, needsEncryption } from '../config/exposure.js';
 import type { ClusterConfig } from '../config/model.js';
-import { DEPLOYMENTS } from '../../client/protocol/deployment.js';
 import { NO_KEY, type KeyStore } from '../../services/cfg/key-store.js';
 import { EXPOSURE, provide } from '../../host/contract/capabilities.js';
 import { networkPart } from './network.js';
@@ -37,7 +35,7 @@ function partOf(daemon: PartContext, keys: () => KeyStore): ExposurePart {
   // Their states would be sent to the next node that joins.
   const check = async (next: ClusterConfig): Promise<void> => {
     const exposure = exposureOf(next);
-    const carrier = daemon.node.host.services.find(({ name }) => carriesCommands(name) || name === DEPLOYMENTS);
+    const carrier = daemon.node.host.services.find(({ plugin }) => plugin.carriesCommands);
     if (exposure !== undefined && carrier !== undefined && reason() === undefined)
       throw new Error(`service ${carrier.name} could not go on: with this file ${exposure}`);
   };

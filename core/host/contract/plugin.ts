@@ -144,6 +144,8 @@ export interface PluginManifest<Client = unknown> {
   readonly ringExtensions?: readonly RingExtensionName[];
   /** Its first program must start without delay. A starting daemon then waits for its process helper before it joins a ring. */
   readonly urgentProcesses?: boolean;
+  /** @internal Its replicated state has commands or code to run, so a reload must not let outsiders read or forge the ring. */
+  readonly carriesCommands?: boolean;
   /** Binds `tokens.ServiceEngine`: see `engineModule`. Give either this or `create`. */
   readonly module?: ContainerModule;
   /** Creates the engine. Give either this or `module`. */
@@ -230,6 +232,7 @@ const MANIFEST: Rules = {
   auxiliaries: ARRAY,
   ringExtensions: NAMES,
   urgentProcesses: optional(ofType('boolean', 'true or false')),
+  carriesCommands: optional(ofType('boolean', 'true or false')),
   module: optional([
     'an inversify ContainerModule that binds tokens.ServiceEngine',
     (module) => typeof Object(module).load === 'function',

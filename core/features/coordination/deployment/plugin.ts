@@ -13,6 +13,7 @@ export function deploymentPlugin(node: DeploymentNode): Plugin {
     version: '1.0.0',
     sdk: 1,
     service: { id: DEPLOYMENTS_SERVICE_ID, name: DEPLOYMENTS },
+    carriesCommands: true,
     module: engineModule({
       uses: { actions: DEPLOYMENT_ACTIONS },
       provides: [DEPLOYMENT_ENGINE, DEPLOYMENT_STORE],
