@@ -17,6 +17,8 @@ import { actionsPart } from '../../../core/daemon/parts/services.js';
 import { ringNode } from '../../../core/roles/ring-node.js';
 import type { Plugin } from '../../../core/host/contract/plugin.js';
 import { silentLogger } from '../../../core/base/logger.js';
+import { replayedKeysKey } from '../../../core/daemon/parts/exposure.js';
+import { KeyIds } from '../../../core/services/cfg/key-store.js';
 import { conf, load } from './config/host.js';
 import { notingPlugin } from '../host/plugins.js';
 import { FakeClock } from '../../support/fake-clock.js';
@@ -27,6 +29,7 @@ async function servicesOf(config: ClusterConfig, others: Plugin[] = []): Promise
   const configured = others.map((plugin) => ({ plugin: { service: plugin.name, place: '' }, request: { plugin } }));
   const daemon = new Composition(config, () => ({ enabled: () => true, log: (_, text) => log.push(text) }), configured);
   daemon.bind(recorderPart, { ...NO_RECORDER, clock: new FakeClock() });
+  daemon.bind(replayedKeysKey, new KeyIds(undefined));
   daemon.bind(actionsPart, { actions: {} as DaemonActions });
   const { plugins } = await daemon.build(ringNode.parts, 'replay');
   return { names: plugins.map(({ plugin }) => plugin.service.name), log };
