@@ -1,5 +1,5 @@
 import protobuf from 'protobufjs';
-import { fieldsOf, parseProto } from './proto-source.js';
+import { fieldsOf, parseProto, snakeCase } from './proto-source.js';
 
 /** The C type of each scalar, and its wire kind in `native/ais/src/proto.h`. */
 const SCALARS: Readonly<Record<string, readonly [type: string, kind: string]>> = {
@@ -63,11 +63,6 @@ export function generateC(
     ].join('\n'),
     source: [made, `#include "${prefix}.h"`, ...structures.flatMap(({ table }) => ['', ...table]), ''].join('\n'),
   };
-}
-
-/** Converts OpenRequest to open_request. */
-export function snakeCase(name: string): string {
-  return name.replace(/(?<=[a-z0-9])(?=[A-Z])/g, '_').toLowerCase();
 }
 
 function comment(text: string | null | undefined, indent = ''): string[] {

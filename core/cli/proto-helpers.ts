@@ -15,6 +15,11 @@ const HELPERS: readonly (readonly [calls: string, code: string])[] = [
   const length = reader.uint32();
   return reader.pos + length;
 }
+
+function isBefore(reader: protobuf.Reader, end: number): boolean {
+  if (reader.pos > end) throw new RangeError('a number is longer than its list');
+  return reader.pos < end;
+}
 `,
   ],
   [
@@ -35,6 +40,15 @@ function whole(value: number | { low: number; high: number; unsigned: boolean })
     `function inRange<T extends number | bigint>(value: T, min: T, max: T, what: string): T {
   if (value < min || value > max) throw new RangeError(\`\${what} must be from \${min} to \${max}, not \${value}\`);
   return value;
+}
+`,
+  ],
+  [
+    'wellFormed(',
+    `/** protobufjs would write half of a surrogate pair, which is not UTF-8. */
+function wellFormed(value: string, what: string): string {
+  if (typeof value !== 'string') throw new TypeError(\`\${what} must be a string, not \${typeof value}\`);
+  return (value as unknown as { toWellFormed(): string }).toWellFormed();
 }
 `,
   ],
@@ -161,4 +175,8 @@ export function helpers(code: string): string {
   return HELPERS.filter(([calls]) => code.includes(calls))
     .map(([, text]) => text)
     .join('\n');
+}
+
+export function comment(text: string | null | undefined, indent = ''): string[] {
+  return text ? [`${indent}/** ${text.replace(/\s+/g, ' ').replaceAll('*/', '* /')} */`] : [];
 }

@@ -12,6 +12,7 @@ export class ProtoError extends Error {
 export interface ProtoSource {
   readonly types: protobuf.Type[];
   readonly enums: protobuf.Enum[];
+  readonly service: { readonly declared: protobuf.Service; readonly schema: object } | undefined;
 }
 
 export interface ProtoOptions {
@@ -20,20 +21,34 @@ export interface ProtoOptions {
   readonly directories?: readonly string[];
 }
 
+/** It is in packaging/schema. The parser needs no declaration of an option. */
+const OPTIONS_FILE = 'chorale.proto';
+
 type Declaration = protobuf.Type | protobuf.Enum;
 
-/** A map becomes a repeated entry message, as on the wire. Throws a ProtoError for invalid syntax, services and duplicate names. */
+/** A map becomes a repeated entry message, as on the wire. Throws a ProtoError for invalid syntax and duplicate names. */
 export function parseProto(proto: string, fileName: string, options: ProtoOptions = {}): ProtoSource {
   let used: Set<Declaration>;
+  let service: ProtoSource['service'];
   try {
     const root = new protobuf.Root();
     const imports = parseInto(root, proto, options);
     const own = nestedIn(root);
-    const service = own.find((one) => one instanceof protobuf.Service);
-    if (service) throw new Error(`"service ${service.name}" is not supported; describe its messages only`);
+    const [declared, second] = own.filter((one) => one instanceof protobuf.Service);
+    if (second)
+      throw new Error(`"service ${second.name}" is the second one; a plugin has one service, so split the file`);
+    if (declared && !imports.includes(OPTIONS_FILE))
+      throw new Error(`"service ${declared.name}" needs Chorale's options; add: import "${OPTIONS_FILE}";`);
     const self = findFile(fileName, options.directories?.slice(0, 1) ?? []);
     addImports(root, imports, options, new Set([self]));
-    used = withDependencies(own.filter((one) => one instanceof protobuf.Type || one instanceof protobuf.Enum));
+    // The schema has the maps as they are declared.
+    service = declared && { declared, schema: { service: declared.fullName, ...root.toJSON() } };
+    const ofRpcs = (declared?.methodsArray ?? []).flatMap((method) => {
+      method.resolve();
+      return [method.resolvedRequestType!, method.resolvedResponseType!];
+    });
+    const declarations = own.filter((one) => one instanceof protobuf.Type || one instanceof protobuf.Enum);
+    used = withDependencies([...declarations, ...ofRpcs]);
   } catch (error) {
     throw new ProtoError(`${fileName}: ${(error as Error).message}`);
   }
@@ -42,7 +57,7 @@ export function parseProto(proto: string, fileName: string, options: ProtoOption
     throw new ProtoError(`${fileName}: ${twice} is declared twice; names are global, rename one`);
   const types = [...used].filter((one) => one instanceof protobuf.Type);
   if (types.length === 0) throw new ProtoError(`${fileName}: the file declares no message`);
-  return { types, enums: [...used].filter((one) => one instanceof protobuf.Enum) };
+  return { types, enums: [...used].filter((one) => one instanceof protobuf.Enum), service };
 }
 
 /** The message with the `key` and the `value`, if the field is a map. */
@@ -66,6 +81,7 @@ function findFile(name: string, directories: readonly string[]): string | undefi
 function addImports(root: protobuf.Root, names: string[], options: ProtoOptions, seen: Set<string | undefined>): void {
   const { directories = [] } = options;
   for (const name of names) {
+    if (name === OPTIONS_FILE) continue;
     const wellKnown = name.startsWith('google/protobuf/') ? protobuf.common.get(name) : null;
     const file = wellKnown ? name : findFile(name, directories);
     if (file === undefined)
@@ -119,4 +135,19 @@ export function fieldsOf(type: protobuf.Type, fileName: string): protobuf.Field[
       throw new ProtoError(`${where} has the type ${kind}, which is not supported`);
   }
   return fields;
+}
+
+/** The other members of a field's oneof. */
+export function rivalsOf(field: protobuf.Field): protobuf.Field[] {
+  return field.partOf?.fieldsArray.filter((other) => other !== field) ?? [];
+}
+
+/** Whether a list of numbers is written as one field for each. */
+export function isUnpacked(field: protobuf.Field): boolean {
+  return field.getOption('packed') === false;
+}
+
+/** Converts OpenRequest to open_request. */
+export function snakeCase(name: string): string {
+  return name.replace(/(?<=[a-z0-9])(?=[A-Z])/g, '_').toLowerCase();
 }

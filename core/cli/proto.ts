@@ -1,6 +1,8 @@
 import protobuf from 'protobufjs';
-import { avoiding, helpers } from './proto-helpers.js';
-import { fieldsOf, mapEntryOf, parseProto } from './proto-source.js';
+import { avoiding, comment, helpers } from './proto-helpers.js';
+import { serviceOf } from './proto-service.js';
+import { fieldsOf, isUnpacked, mapEntryOf, parseProto, rivalsOf } from './proto-source.js';
+import { serviceCode } from './proto-client.js';
 
 interface Scalar {
   readonly wire: 0 | 1 | 2 | 5;
@@ -53,32 +55,35 @@ const RANGES: Readonly<Record<string, string>> = {
  * The codec uses only protobufjs' reader and writer, without reflection or `eval`. Invalid input throws an error named
  * MalformedMessage, which the host attributes to the sender.
  *
- * Supports proto3: scalars, enums, messages, `repeated`, `optional`, `oneof`, maps and imports. Throws a ProtoError for the rest
- * (groups, services).
+ * Supports proto3: scalars, enums, messages, `repeated`, `optional`, `oneof`, maps, imports and one service. Throws a
+ * ProtoError for the rest.
  *
- * @param checksRanges an integer outside its field's range throws a RangeError. Chorale's own messages have counters that wrap.
+ * @param isStrict false for Chorale's own messages, which differ from the format's rules in two ways. An integer outside its
+ * field's range wraps, as some counters do. A second occurrence of a message replaces the first, so that a field that a node appends
+ * to a request keeps nothing of the client's.
  */
 export function generateCodec(
   proto: string,
   fileName: string,
   directories: readonly string[] = [],
-  checksRanges = false,
+  isStrict = false,
 ): string {
-  const { types, enums } = parseProto(proto, fileName, { directories });
+  const source = parseProto(proto, fileName, { directories });
+  const { types, enums } = source;
+  const service = serviceOf(source, fileName);
   const code = [
     `// Generated from ${fileName} by "chorale proto". Do not edit.`,
     "import protobuf from 'protobufjs/minimal.js';",
+    ...(service === undefined ? [] : ["import * as $chorale from 'chorale/sdk/library';"]),
     '',
     ...enums.flatMap(enumeration),
-    ...types.flatMap((type) => message(type, fileName, checksRanges)),
+    ...types.flatMap((type) => message(type, fileName, isStrict)),
   ].join('\n');
   // A helper may need another.
   const shared = helpers(code + helpers(code));
-  return `${code}\n${[...types, ...enums].reduce((text, { name }) => avoiding(name, text), shared)}`;
-}
-
-function comment(text: string | null | undefined, indent = ''): string[] {
-  return text ? [`${indent}/** ${text.replace(/\s+/g, ' ').replaceAll('*/', '* /')} */`] : [];
+  const names = [...types, ...enums, ...(source.service ? [source.service.declared] : [])];
+  const rest = names.reduce((text, { name }) => avoiding(name, text), shared);
+  return `${code}\n${rest}${service === undefined ? '' : serviceCode(service)}`;
 }
 
 function enumeration(declared: protobuf.Enum): string[] {
@@ -96,10 +101,10 @@ function enumeration(declared: protobuf.Enum): string[] {
   ];
 }
 
-function message(type: protobuf.Type, fileName: string, checksRanges: boolean): string[] {
+function message(type: protobuf.Type, fileName: string, isStrict: boolean): string[] {
   const { name } = type;
   if (type.fieldsArray.length === 0) return emptyMessage(type);
-  const fields = fieldsOf(type, fileName).map((field) => describeField(field, checksRanges));
+  const fields = fieldsOf(type, fileName).map((field) => describeField(field, isStrict));
   return [
     ...comment(type.comment),
     `export interface ${name} {`,
@@ -113,12 +118,12 @@ function message(type: protobuf.Type, fileName: string, checksRanges: boolean): 
   ];
 }
 
-/** A message without fields must still skip the fields of a newer version. */
+/** A message without fields must still skip the fields of a newer version. A second occurrence is merged into the `earlier` one. */
 function readFunction(name: string, fields: readonly FieldCode[]): string[] {
   return [
-    `function read${name}(reader: protobuf.Reader, length: number): ${name} {`,
+    `function read${name}(reader: protobuf.Reader, length: number, earlier?: ${name}): ${name} {`,
     '  const end = reader.pos + length;',
-    `  const message: ${name} = {`,
+    `  const message: ${name} = earlier ?? {`,
     ...fields.filter((field) => field.initial !== undefined).map((field) => `    ${field.name}: ${field.initial!},`),
     '  };',
     '  while (reader.pos < end) {',
@@ -213,20 +218,20 @@ interface FieldCode {
   readonly bytesTag: number | undefined;
 }
 
-function describeField(field: protobuf.Field, checksRanges: boolean): FieldCode {
-  const kind = kindOf(field, checksRanges);
+function describeField(field: protobuf.Field, isStrict: boolean): FieldCode {
+  const kind = kindOf(field, isStrict);
   const { name } = field;
   const value = `message.${name}`;
   const tagged = `writer.uint32(${((field.id << 3) | kind.wire) >>> 0})`;
   const common = { name, comment: field.comment };
   const reading = (action: string, wire: number): string[] => [
-    `      case ${(field.id << 3) | wire}:`,
+    `      case ${((field.id << 3) | wire) >>> 0}:`,
     `        ${action};`,
     '        break;',
   ];
   const entry = mapEntryOf(field);
   if (entry !== undefined) {
-    const [key, item] = entry.fieldsArray.map((one) => kindOf(one, checksRanges)) as [Kind, Kind];
+    const [key, item] = entry.fieldsArray.map((one) => kindOf(one, isStrict)) as [Kind, Kind];
     // An entry may leave out an empty message.
     const empty = item.missing === undefined ? ` = read${item.type}(reader, 0)` : '';
     return {
@@ -247,21 +252,27 @@ function describeField(field: protobuf.Field, checksRanges: boolean): FieldCode 
       bytesTag: undefined,
       declaration: `${name}: ${kind.type}[]`,
       initial: '[]',
-      write: packable
-        ? [
-            `  if (${value}.length > 0) {`,
-            `    writer.uint32(${(field.id << 3) | 2}).fork();`,
-            `    for (const one of ${value}) ${kind.write('writer', 'one')};`,
-            '    writer.ldelim();',
-            '  }',
-          ]
-        : [`  for (const one of ${value}) ${kind.write(tagged, 'one')};`],
+      write:
+        packable && !isUnpacked(field)
+          ? [
+              `  if (${value}.length > 0) {`,
+              `    writer.uint32(${((field.id << 3) | 2) >>> 0}).fork();`,
+              `    for (const one of ${value}) ${kind.write('writer', 'one')};`,
+              '    writer.ldelim();',
+              '  }',
+            ]
+          : [`  for (const one of ${value}) ${kind.write(tagged, 'one')};`],
       read: [
         ...reading(push, kind.wire),
-        ...(packable ? reading(`for (const last = packedEnd(reader); reader.pos < last;) ${push}`, 2) : []),
+        ...(packable ? reading(`for (const last = packedEnd(reader); isBefore(reader, last);) ${push}`, 2) : []),
       ],
     };
   }
+  const merged =
+    isStrict && kind.missing === undefined ? `read${kind.type}(reader, reader.uint32(), ${value})` : kind.read;
+  const rivals = rivalsOf(field).map(
+    ({ name: other }) => `if (message.${other} !== undefined) delete message.${other}`,
+  );
   const optional = field.partOf !== null || kind.missing === undefined;
   const present = optional ? `${value} !== undefined` : presenceOf(field.type, kind, value);
   const bytesTag = kind.type === 'Uint8Array' && !optional ? ((field.id << 3) | kind.wire) >>> 0 : undefined;
@@ -274,7 +285,7 @@ function describeField(field: protobuf.Field, checksRanges: boolean): FieldCode 
         ? `  if (${present}) ${kind.write(tagged, value)};`
         : `  unlessEmpty(writer, ${bytesTag}, ${checkedBytes(field, value)});`,
     ],
-    read: reading(`${value} = ${kind.read}`, kind.wire),
+    read: reading([`${value} = ${merged}`, ...rivals].join('; '), kind.wire),
     bytesTag,
   };
 }
@@ -297,7 +308,7 @@ interface Kind extends Pick<Scalar, 'wire' | 'type'> {
   write(writer: string, value: string): string;
 }
 
-function kindOf(field: protobuf.Field, checksRanges: boolean): Kind {
+function kindOf(field: protobuf.Field, isStrict: boolean): Kind {
   const resolved = field.resolvedType;
   if (resolved instanceof protobuf.Type) {
     const { name } = resolved;
@@ -311,7 +322,7 @@ function kindOf(field: protobuf.Field, checksRanges: boolean): Kind {
   }
   const method = resolved instanceof protobuf.Enum ? 'int32' : field.type;
   const scalar = SCALARS[method]!;
-  const range = checksRanges ? RANGES[method] : undefined;
+  const range = isStrict ? RANGES[method] : undefined;
   const checked = (value: string): string =>
     range === undefined ? value : `inRange(${value}, ${range}, '${field.parent!.name}.${field.name}')`;
   if (scalar.big !== undefined) {
@@ -321,8 +332,10 @@ function kindOf(field: protobuf.Field, checksRanges: boolean): Kind {
   }
   const plain = `reader.${method}()`;
   const read = scalar.long ? `whole(${plain})` : method === 'bytes' ? 'bytesOf(reader)' : plain;
-  const given = (value: string): string =>
-    scalar.long ? `whole(${value})` : method === 'bytes' ? checkedBytes(field, value) : value;
+  const given = (value: string): string => {
+    if (method === 'string' && isStrict) return `wellFormed(${value}, '${field.parent!.name}.${field.name}')`;
+    return scalar.long ? `whole(${value})` : method === 'bytes' ? checkedBytes(field, value) : value;
+  };
   const type = resolved?.name ?? scalar.type;
   return { ...scalar, type, read, write: (writer, value) => `${writer}.${method}(${given(checked(value))})` };
 }

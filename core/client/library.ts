@@ -9,6 +9,13 @@
 export { Nothing, jsonCodec, local, notice, ordered } from './protocol/operations.js';
 export type { Codec, Notice, Operation, OrderedOptions } from './protocol/operations.js';
 
+// The code that `chorale proto` generates from a service
+export { rpc, streamRpc } from './protocol/rpc.js';
+export type { Exactly, Rpc, StreamRpc } from './protocol/rpc.js';
+export { RpcClient } from './rpc/client.js';
+export type { RpcClientOptions, RpcOptions } from './rpc/client.js';
+export { ClusterError } from './protocol/cluster-error.js';
+
 export { SERVICE_IDS, USER_SERVICE_IDS } from '../base/service-table.js';
 
 // SA Forum AIS
@@ -35,6 +42,7 @@ export type {
   Session,
 } from '../client/ais/library.js';
 export { daemonBindings } from '../client/ais/daemon-bindings.js';
+export { withHandle } from '../client/ais/with-handle.js';
 export type { LibraryOptions } from '../client/ais/daemon-bindings.js';
 
 // Bytes

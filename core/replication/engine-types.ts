@@ -57,6 +57,8 @@ export interface Activation {
 export interface EngineIdentity {
   readonly id: number;
   readonly name: string;
+  /** From the `service` that `chorale proto` generates. It lets `chorale service call` reach the engine. */
+  readonly schema?: object;
   /** Start order, lowest first. The default is 10. */
   readonly priority?: number;
   /** The required value of `ver` in the configuration. The default is 0. */

@@ -27,6 +27,7 @@ import {
   type Notice,
   type Operation,
 } from '../client/protocol/operations.js';
+import { DESCRIBE, type Exactly } from '../client/protocol/rpc.js';
 import { DURABLE, DurableMode } from './durable/mode.js';
 import {
   refusalOf,
@@ -175,6 +176,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.ring = this.#mode.ring;
     this.expiries = this.#mode.expiries;
     this.messages = this.#mode.messages;
+    const { schema } = identity;
+    if (schema) this.answer(DESCRIBE.id, (owner, call) => this.#clients.reply({ owner, call }, DESCRIBE.reply, schema));
   }
 
   // Methods that a service implements
@@ -303,7 +306,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * the thrown SaError. Return LATER to answer with `reply` or `refuse`. `handle` may throw only before it changes anything.
    */
   protected serve<Q, R, Declared = unknown, Then = unknown>(
-    operation: { readonly reply: Codec<Declared>; readonly isLocal?: undefined } & Operation<Q, R>,
+    operation: { readonly reply: Codec<Declared>; readonly isLocal?: undefined } & Operation<Q, R> &
+      Exactly<'reply', R>,
     handle: (request: Q, context: OrderedContext) => HandlerResult<R, Declared, Then>,
   ): void;
   protected serve<Q, R>(
@@ -347,7 +351,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * `atOnce` spares short requests the cost of a generator: it does what `handle` would, or returns undefined and changes nothing.
    */
   protected serveInSteps<Q, R, Then = unknown>(
-    operation: Operation<Q, R>,
+    operation: { readonly isLocal?: undefined } & Operation<Q, R> & Exactly<'reply', R>,
     handle: (request: Q, context: OrderedContext) => Steps<R | typeof LATER>,
     atOnce?: (request: Q, context: OrderedContext) => NoPromise<R, Then> | typeof LATER | undefined,
   ): void;
@@ -367,7 +371,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   /** Serves a local operation: `handle` is called at once, on this node only. */
   protected serveLocal<Q, R, Declared = unknown, Then = unknown>(
-    operation: { readonly reply: Codec<Declared> } & Operation<Q, R>,
+    operation: { readonly reply: Codec<Declared>; readonly isOrdered?: undefined } & Operation<Q, R> &
+      Exactly<'reply', R>,
     handle: (request: Q, to: ReplyTo) => HandlerResult<R, Declared, Then>,
   ): void;
   protected serveLocal<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void {
@@ -382,7 +387,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   /** Answers a call, if its client is connected to this node. Each call is answered once. */
-  protected reply<R>(to: ReplyTo, operation: Pick<Operation<unknown, R>, 'reply'>, reply: R): void {
+  protected reply<R>(
+    to: ReplyTo,
+    operation: Pick<Operation<unknown, R>, 'reply'> & Exactly<'reply', R>,
+    reply: R,
+  ): void {
     this.#clients.reply(unwatched(to), operation.reply, reply);
   }
 
@@ -392,7 +401,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   /** Sends a notice to a client, if it is connected to this node. */
-  protected notify<B>(owner: OwnerId, what: Notice<B>, body: B): void {
+  protected notify<B>(owner: OwnerId, what: Notice<B> & Exactly<'event', B>, body: B): void {
     this.#clients.notify(owner, what, body);
   }
 
@@ -402,7 +411,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   /** Multicasts an ordered operation on this node's own behalf, as soon as possible. No reply is sent. */
-  protected command<Q>(operation: Operation<Q, unknown>, request: Q): void {
+  protected command<Q>(operation: Operation<Q, unknown> & Exactly<'request', Q>, request: Q): void {
     const body = operation.request.encode(request);
     this.writeHeader(operation.id, 0, 0);
     this.#mode.originate('OPERATION', concat([this.header, body]), this.#guaranteeOf(operation));

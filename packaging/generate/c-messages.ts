@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { generateC, snakeCase } from '../../core/cli/proto-c.js';
+import { generateC } from '../../core/cli/proto-c.js';
+import { snakeCase } from '../../core/cli/proto-source.js';
 import { Nothing } from 'chorale/sdk/library';
 
 const ROOT = resolve(import.meta.dirname, '../..');

@@ -5,6 +5,7 @@ import { generateCodec } from '../../core/cli/proto.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const FOLDERS = ['core', 'plugins', 'examples', 'spec-tests/core/daemon/ipc', 'spec-tests/core/sdk'];
+const IS_LIKE_A_USERS = /^examples$|sdk$/;
 
 /** An unchanged file keeps its modification time, which make and the tests' loader compare with their output. */
 function update(path: string, text: string): void {
@@ -18,7 +19,10 @@ for (const folder of FOLDERS) {
     if (file.includes('node_modules/')) continue;
     const path = join(ROOT, folder, file);
     if (file.endsWith('.proto'))
-      update(`${path}.ts`, generateCodec(readFileSync(path, 'utf8'), basename(file), [dirname(path)]));
+      update(
+        `${path}.ts`,
+        generateCodec(readFileSync(path, 'utf8'), basename(file), [dirname(path)], IS_LIKE_A_USERS.test(folder)),
+      );
     // Git leaves an ignored codec behind when its source moves, and stale imports would still compile.
     else if (file.endsWith('.proto.ts') && !existsSync(path.slice(0, -'.ts'.length))) rmSync(path);
   }

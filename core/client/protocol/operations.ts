@@ -65,7 +65,7 @@ export function jsonCodec<T>(): Codec<T> {
 
 /** An operation of a service: declared once, served by the engine, called by the client library. */
 export interface Operation<Q, R> {
-  /** Its request id: whole numbers from 0 without gaps. */
+  /** Its request id: a whole number from 0 to 1022. */
   readonly id: number;
   /**
    * `ordered`: multicast, and executed by all nodes at the same position in the total order; it waits while the ring is full or the
@@ -93,7 +93,7 @@ export function ordered<Q, R>(
   request: Codec<Q>,
   reply: Codec<R>,
   { safe, inPlace = false, validate }: OrderedOptions & Pick<Operation<Q, R>, 'validate'> = {},
-): Operation<Q, R> {
+): Operation<Q, R> & { readonly isOrdered?: true } {
   return {
     id,
     kind: 'ordered',
@@ -111,7 +111,7 @@ export function local<Q, R>(
   request: Codec<Q>,
   reply: Codec<R>,
 ): Operation<Q, R> & { readonly isLocal?: true } {
-  // `isLocal` exists only in the type, by which `serve` refuses the operation.
+  // `isLocal` and `isOrdered` exist only in the types, by which each `serve` method refuses the other kind.
   return { id, kind: 'local', request, reply };
 }
 

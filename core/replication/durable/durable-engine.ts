@@ -4,6 +4,7 @@ import type { PluginContext } from '../../host/contract/plugin.js';
 import { SUBCLASS_HOOKS } from '../../host/contract/service-engine.js';
 import { SaError } from '../../client/protocol/ais/error.js';
 import { refuseAsyncOperation, type Codec, type Operation } from '../../client/protocol/operations.js';
+import type { Exactly } from '../../client/protocol/rpc.js';
 import type { EngineIdentity, HandlerResult, ReplyTo } from '../engine-types.js';
 import { unwatched } from '../movable-clients.js';
 import { LATER, ReplicatedEngine } from '../replicated-engine.js';
@@ -69,7 +70,8 @@ export abstract class DurableEngine<S> extends ReplicatedEngine<S> {
 
   /** Serves a linearizable read: `handle` runs on this node only, and sees every change that was answered before, on any node. */
   protected serveRead<Q, R, Declared = unknown, Then = unknown>(
-    operation: { readonly reply: Codec<Declared> } & Operation<Q, R>,
+    operation: { readonly reply: Codec<Declared>; readonly isOrdered?: undefined } & Operation<Q, R> &
+      Exactly<'reply', R>,
     handle: (request: Q, to: ReplyTo) => HandlerResult<R, Declared, Then>,
   ): void;
   protected serveRead<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void {
@@ -97,7 +99,8 @@ export abstract class DurableEngine<S> extends ReplicatedEngine<S> {
    * operation is delivered, and must not change the state.
    */
   protected serveVolatile<Q, R, Declared = unknown, Then = unknown>(
-    operation: { readonly reply: Codec<Declared> } & Operation<Q, R>,
+    operation: { readonly reply: Codec<Declared>; readonly isLocal?: undefined } & Operation<Q, R> &
+      Exactly<'reply', R>,
     handle: (request: Q, to: ReplyTo, node: number) => HandlerResult<R, Declared, Then>,
   ): void;
   protected serveVolatile<Q, R>(

@@ -61,7 +61,8 @@ const mayBeMissing = (type: string): boolean => type.startsWith('?');
 /** What a program that was written for `released` would miss in `today`. */
 function missing(name: string, released: Shape, today: Shape): string[] {
   const lost = Object.entries(released).filter(([part, type]) => {
-    const now = today[part];
+    // Only generated operations have the members of `Exactly`, and each `serve` method has always thrown for the other kind.
+    const now = today[part]?.replace(/ & (Exactly<'\w+', \w>|\{ readonly isOrdered\?: true; \})$/, '');
     if (now === undefined) return true;
     if (now === type || now === SYNCHRONOUS[type] || COMPILED.test(`${name} ${part}`)) return false;
     if (!isArgument(part)) return now !== COMPATIBLE[type];

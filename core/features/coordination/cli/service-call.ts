@@ -5,31 +5,46 @@ import type { CommandContext, CommandIo } from '../../../client/command/command-
 import { CommandError, failed, usage } from '../../../client/command/context.js';
 import { CommandExit } from '../../../client/command/exit-codes.js';
 import { show, withJson, type JsonOption } from '../../../client/command/options.js';
-import { ClusterError } from '../client/index.js';
+import { ClusterError, type Cluster } from '../client/index.js';
 import { thrownByHandlers } from '../client/services.js';
 import { THROWN } from '../protocol/defined.js';
 import { jsonArgument } from './json-argument.js';
 import { readInput, utf8Of, valueText } from './map.js';
-import { withDefinedService } from './with-service.js';
+import { callPlugin, schemaOf } from './plugin-call.js';
+import { withCluster } from './with-cluster.js';
+import { isDefinedService } from './with-service.js';
 
 /** `chorale service call`. */
 export function addCall(service: Command, { io, daemon }: CommandContext): void {
   withJson(service.command('call'), 'print { "result": ... } on one line')
-    .summary('call a change or a read')
+    .summary('call a change, a read or an rpc of a plugin')
     .description(
       'Calls an operation, and prints its result as JSON, or in base64 if it is bytes. Exits with 1 if the handler throws, with 2 ' +
-        'if a validator refuses an argument, and with 6 if it is unknown whether a change has taken effect.',
+        'if a validator refuses an argument, and with 6 if it is unknown whether a change has taken effect. An rpc of a plugin takes ' +
+        'one JSON object. If it returns a stream, the command prints each event on a line, until it is interrupted.',
     )
     .argument('<service>', 'the name of the service')
-    .argument('<operation>', 'the name of a change or a read')
+    .argument('<operation>', 'the name of a change, a read or an rpc')
     .argument('[json...]', `the arguments, each as JSON, such as 7 or '"text"'; - is standard input`)
     .action(async (name: string, operation: string, texts: string[], options: JsonOption) => {
       const args = await argumentsOf(texts, io);
-      const result = await withDefinedService(daemon(), name, (cluster) =>
+      const isDefined = await isDefinedService(daemon(), name);
+      const schema = isDefined === true ? undefined : await schemaOf(daemon(), name);
+      if (schema !== undefined) {
+        return callPlugin(daemon(), { name, schema, operation, args }, (result, isEvent) =>
+          show(io, options, { result }, () => JSON.stringify(result, undefined, isEvent ? 0 : 2)),
+        );
+      }
+      // Another kind of service would take the requests for its own.
+      if (isDefined === false) {
+        const text = `service ${name} is not one that defineService has created, and its engine has no generated service`;
+        throw usage(`${text}: see "chorale service list" and "chorale proto --help"`);
+      }
+      const call = (cluster: Cluster): Promise<unknown> =>
         cluster.call(name, operation, args).catch((error: Error) => {
           throw commandError(error, `${name}.${operation}`);
-        }),
-      );
+        });
+      const result = await withCluster(daemon(), call, 'chorale');
       const isBytes = result instanceof Uint8Array;
       const data = isBytes ? { result: valueText(result), encoding: 'base64' } : { result };
       show(io, options, data, () => (isBytes ? valueText(result) : (plainJson(result, 2) ?? '')));

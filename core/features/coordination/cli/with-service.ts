@@ -12,18 +12,22 @@ export function isDefined({ plugins }: Overview, name: string): boolean {
   return ['version', 'keys'].every((wanted) => fields.some((field) => field.name === wanted));
 }
 
+/** Whether `defineService` has created a running service. Undefined if the status does not say, as on a satellite. */
+export async function isDefinedService(choice: DaemonChoice, name: string): Promise<boolean | undefined> {
+  const overview = await withControl(choice, (control) => control.overview()).catch((error: unknown) => {
+    if (!(error instanceof CommandError && NO_CONTROL.includes(error.code!))) throw error;
+  });
+  const isRunning = overview?.status.services.some(({ service, state }) => service === name && state === 'running');
+  return isRunning ? isDefined(overview!, name) : undefined;
+}
+
 /** `withCluster` for a defined service. Another kind of service is refused, because it would take the requests for its own. */
 export async function withDefinedService<T>(
   choice: DaemonChoice,
   name: string,
   work: (cluster: Cluster) => Promise<T>,
 ): Promise<T> {
-  const overview = await withControl(choice, (control) => control.overview()).catch((error: unknown) => {
-    if (!(error instanceof CommandError && NO_CONTROL.includes(error.code!))) throw error;
-  });
-  // A satellite lists no defined service, so an unknown name passes.
-  const isRunning = overview?.status.services.some(({ service, state }) => service === name && state === 'running');
-  if (isRunning && !isDefined(overview!, name))
+  if ((await isDefinedService(choice, name)) === false)
     throw usage(`service ${name} is not one that defineService has created: see "chorale service list"`);
   return withCluster(choice, work, 'chorale');
 }

@@ -175,7 +175,6 @@ describe('codecs from .proto files', () => {
     ['a syntax error', 'message {', /x\.proto: /],
     ['a file without messages', '', /declares no message/],
     ['carriage returns alone', 'message A {}\r// B\rmessage B {}', /carriage return alone/],
-    ['a service', 'message A {} service S {}', /"service S" is not supported/],
     ['a missing import', 'import "other.proto"; message A {}', /imports other\.proto/],
     ['a type that is not there', 'message A { Missing m = 1; }', /Missing/],
     ['a name twice', 'message A { message B {} } message C { message B {} }', /B is declared twice/],

@@ -1,0 +1,34 @@
+import { nodeClock } from '../../platform/node-clock.js';
+import type { Clock } from '../../base/clock.js';
+import type { SaError } from '../protocol/ais/error.js';
+
+const RETRY_MS = 100;
+const OUTAGES = ['SA_AIS_ERR_LIBRARY', 'SA_AIS_ERR_TRY_AGAIN', 'SA_AIS_ERR_TIMEOUT'];
+
+/**
+ * Opens a library handle, runs `use` with it, and finalizes it. `open` is repeated until the node serves. If `use` rejects with
+ * ERR_LIBRARY, it runs again with a new handle, so it must expect that its last call may have taken effect.
+ *
+ * @param options in a simulation, the program. A `signal` ends the repetitions with its reason.
+ */
+export async function withHandle<H extends { finalize(): Promise<void> }, T>(
+  open: () => Promise<H>,
+  use: (handle: H) => Promise<T>,
+  { clock = nodeClock, signal }: { readonly clock?: Clock; readonly signal?: AbortSignal } = {},
+): Promise<T> {
+  for (;;) {
+    signal?.throwIfAborted();
+    let handle: H | undefined;
+    try {
+      handle = await open();
+      return await use(handle);
+    } catch (error) {
+      const { spec } = Object(error) as SaError;
+      if (handle === undefined ? !OUTAGES.includes(spec) : spec !== 'SA_AIS_ERR_LIBRARY') throw error;
+    } finally {
+      // `use` may have finalized it.
+      await handle?.finalize().catch(() => undefined);
+    }
+    await new Promise<void>((resolve) => clock.timer(resolve).start(RETRY_MS));
+  }
+}
