@@ -1,8 +1,9 @@
 /**
  * Bundles the output of tsc into scripts with a code cache (core/daemon/loader), so that the daemon and `chorale` start faster: Node.js takes about
- * a millisecond per module, and the daemon has 700 including its libraries.
+ * a millisecond per module, and the daemon has 700 including its libraries. All that a daemon loads after its start is in a few
+ * bundles too, so that it can hold them open while its package is replaced (core/platform/held-files.ts).
  */
-import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, normalize, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { fileURLToPath } from 'node:url';
@@ -17,13 +18,30 @@ const LIBRARIES = [
   'dist/plugins/amf/configuration/jsonc.js',
 ];
 const ENTRIES = 'dist/core/daemon/loader/entries.js';
+const LOADER = 'dist/core/daemon/loader/load.js';
 const BUNDLE = 'dist/core/daemon/bundle';
+const SHARED = `${BUNDLE}/shared.js`;
 const BENCHMARK = 'dist/bench/ring';
 const THREAD_MODULES = 'dist/core/features/coordination/daemon/threads';
-/** A running daemon of 0.7.0 starts a service's thread from this folder, also after its package has been replaced. */
-const SERVICE_THREAD = 'dist/core/coordination/daemon/threads';
-/** The `WorkerTask`s of the bundled plugins. Each gets a bundle for the thread that runs it. */
-const TASKS = ['dist/plugins/amf/configuration/parse-task.js'];
+const HELD_FILES = 'dist/core/platform/held-files.js';
+const PAGE = 'dist/core/daemon/monitoring/http/page';
+const FRESH_HOOKS = 'dist/core/host/loading/fresh-hooks.js';
+/** A running daemon of 0.7.0 holds no files, and loads these two by their names after its package has been replaced. */
+const SERVICE_THREAD = 'dist/core/coordination/daemon/threads/start.cjs';
+const PARSE_TASK = 'dist/plugins/amf/configuration/parse-task.js';
+/** The entries of threads and child processes (core/daemon/loader/start-entry.ts), with the modules that each imports by a variable. */
+const THREADS = {
+  'dist/core/daemon/capabilities/worker-main.js': [
+    SHARED,
+    ...filesOfPlugins().filter((file) => file.endsWith('-task.js')),
+  ],
+  'dist/core/daemon/leases/main.js': [],
+  'dist/core/daemon/loader/validator.js': [SHARED],
+  'dist/core/daemon/monitoring/http/thread/main.js': ['dist/core/features/coordination/daemon/http/thread/api.js'],
+  'dist/core/daemon/process-helper/main.js': [],
+  'dist/core/features/management/daemon/join/main.js': [],
+  'dist/core/features/satellites/daemon/thread/main.js': [],
+};
 /** These create their own nodes or servers, which share no class or state with the daemon's. */
 const OTHER_NODES = [
   'dist/core/daemon/node/node.js',
@@ -35,11 +53,11 @@ const OTHER_NODES = [
 /** Only the commands that run from the modules import these: see `needsModules` in core/cli/commands/families.ts. */
 const UNBUNDLED_COMMANDS = /\/(replay|recording-log|demo|doctor\/index|proto|plugin-commands)\.js$/;
 
-/** The daemon's bundle evaluates this module only on demand, because it loads a library. */
+/** The daemon's bundle evaluates this module only on demand, because its library takes long to load. */
 const XML_PARSER = /\/xml\.js$/;
 
-/** The SDK, and small libraries that the daemon always loads. */
-const BUNDLED_PACKAGES = /^(chorale|commander|protobufjs|long)(\/|$)/;
+/** The SDK, and small libraries. A daemon loads the others at its start, or never. */
+const BUNDLED_PACKAGES = /^(chorale|commander|protobufjs|long|saxes|xmlchars)(\/|$)/;
 /** A declaration of which a second copy would differ: an error class, a symbol, a variable or a singleton. */
 const HAS_IDENTITY =
   /^(export )?(class \w+ extends \w*Error\b|const \w+ = Symbol\(|let )|^export const \w+ = new (?!Map|Set|Text|Uint8)/m;
@@ -48,17 +66,53 @@ const REQUIRE =
 
 const common = { bundle: true, format: 'esm', platform: 'node', logLevel: 'warning', tsconfigRaw: {} };
 const ownCode = { ...common, ignoreAnnotations: true, outdir: BUNDLE };
-const bundleOf = (file) => file.replace(/\.js$/, '.bundle.js');
+const bundleOf = (file) => file.replace(/\.js$/, '.bundle.cjs');
+/** The package's libraries, by the specifier that imports them. */
+const EXPORTS = Object.fromEntries(
+  Object.entries(JSON.parse(readFileSync('package.json', 'utf8')).exports).flatMap(([path, entry]) =>
+    entry.default === undefined || OTHER_NODES.includes(normalize(entry.default))
+      ? []
+      : [[`chorale${path.slice(1)}`, normalize(entry.default)]],
+  ),
+);
 
 await bundleLibraries();
-const shared = new Set(await sharedWithPlugins());
+const exported = await analyzeExports();
+const shared = new Set(sharedWithPlugins(exported));
 rmSync(BUNDLE, { recursive: true, force: true });
-await bundleDaemon(shared);
-await bundleCommands();
-if (!process.argv.includes('--product')) await bundleBenchmarkNode(shared);
-await bundleServiceThread();
-for (const task of TASKS) await bundleModule(bundleOf(task), { entryPoints: [task] });
+const sharedByDaemon = await bundleDaemon(shared);
+await Promise.all([
+  bundleCommands(),
+  process.argv.includes('--product') || bundleBenchmarkNode(shared),
+  bundleExports(sharedByDaemon, exported).then(bundleServiceThread),
+  ...Object.entries(THREADS).map(([main, modules]) => bundleEntry(main, bundleOf(main), modules)),
+  bundleModule(PARSE_TASK, { outfile: PARSE_TASK.replace(/js$/, 'bundle.js') }),
+]);
+listHeldFiles();
 await import('./dist/core/daemon/loader/write-cache.js');
+
+function filesOfPlugins() {
+  return readdirSync('dist/plugins', { recursive: true }).map((file) => `dist/plugins/${file}`);
+}
+
+/** See `holdPackage`. A file that does not exist in an installation is left out there. */
+function listHeldFiles() {
+  const natives = ['x64', 'arm64'].flatMap((arch) => [`linux-${arch}.node`, `linux-${arch}.subreaper`]);
+  const files = [
+    'package.json',
+    ...['plugins', 'service'].flatMap((name) => [`${BUNDLE}/${name}.js`, `${BUNDLE}/${name}.js.cache`]),
+    ...['daemon.js', 'daemon.js.cache', 'libraries.js', 'libraries.json'].map((name) => `${BUNDLE}/${name}`),
+    ...Object.keys(THREADS).map(bundleOf),
+    SERVICE_THREAD,
+    'dist/core/daemon/loader/library-hooks.js',
+    `${THREAD_MODULES}/source-hooks.js`,
+    ...readdirSync(PAGE).map((name) => `${PAGE}/${name}`),
+    ...filesOfPlugins().filter((file) => file.endsWith('/page.js')),
+    ...['chorale.node', 'chorale-subreaper'].map((name) => `native/build/Release/${name}`),
+    ...natives.map((name) => `native/prebuilt/${name}`),
+  ];
+  writeFileSync(`${BUNDLE}/held.json`, JSON.stringify(files));
+}
 
 async function bundleLibraries() {
   // winston's index loads all transports and formats.
@@ -83,55 +137,94 @@ async function bundleLibraries() {
   });
 }
 
+async function analyzeExports() {
+  const entryPoints = Object.values(EXPORTS);
+  const options = { packages: 'external', splitting: true, entryPoints, metafile: true, write: false };
+  return (await build({ ...ownCode, ...options })).metafile;
+}
+
 /** The files that a plugin can import and that must exist once. They are not bundled, so that a plugin's CsError is the daemon's class. */
-async function sharedWithPlugins() {
-  const { exports } = JSON.parse(readFileSync('package.json', 'utf8'));
+function sharedWithPlugins(metafile) {
   const isShared = (file) => !OTHER_NODES.includes(file);
-  const entryPoints = Object.values(exports)
-    .flatMap((entry) => (entry.default === undefined ? [] : [normalize(entry.default)]))
-    .filter(isShared);
-  const { metafile } = await build({
-    ...ownCode,
-    packages: 'external',
-    splitting: true,
-    entryPoints,
-    metafile: true,
-    write: false,
-  });
-  const reached = new Set(entryPoints);
+  const reached = new Set(Object.values(EXPORTS));
   for (const file of reached) {
     for (const { path, external } of metafile.inputs[file].imports) if (!external && isShared(path)) reached.add(path);
   }
   return [...reached].filter((file) => !LIBRARIES.includes(file) && HAS_IDENTITY.test(readFileSync(file, 'utf8')));
 }
 
-async function bundleDaemon(shared) {
-  const used = new Set();
-  const without =
-    (externals) =>
-    ({ onResolve }) => {
-      onResolve({ filter: /^\.\.?\// }, ({ path, resolveDir }) => {
-        const file = relative('.', resolve(resolveDir, path));
-        if (!externals.has(file)) return undefined;
-        used.add(file);
-        return { path: relative(BUNDLE, file), external: true };
-      });
-      onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
-        kind === 'entry-point' || BUNDLED_PACKAGES.test(path) ? undefined : { path, external: true },
-      );
-    };
-  await bundleScript('daemon', without(shared), { entryPoints: [ENTRIES], sourcemap: true }, withStaticImports);
-  // A script of their own, so that a daemon without them does not read them. Their engines exchange objects only with the daemon.
-  const rows = readdirSync('dist/plugins').map((name) => `'chorale/${name}': () => import('./${name}/index.js')`);
-  await bundleScript('plugins', without(used), {
-    stdin: { contents: withStaticImports(`export default { ${rows.join()} };`), resolveDir: 'dist/plugins' },
-    ignoreAnnotations: false,
-  });
+/** Leaves these files to the caller of `runBundle`, and adds those that the bundle needs to `used`. */
+function without(externals, used) {
+  return ({ onResolve }) =>
+    onResolve({ filter: /^\.\.?\// }, ({ path, resolveDir }) => {
+      const file = relative('.', resolve(resolveDir, path));
+      if (!externals.has(file)) return undefined;
+      used.add(file);
+      return { path: relative(BUNDLE, file), external: true };
+    });
+}
+
+/** A module whose default export has these files, as `runBundle` takes them. */
+function tableOf(used) {
   // Copied into plain objects, whose properties V8 reads faster than those of a module namespace.
   const files = [...used].map((file) => relative(BUNDLE, file)).sort();
   const imports = files.map((file, index) => `import * as module${index} from '${file}';\n`);
   const entries = files.map((file, index) => `  '${file}': { ...module${index} },\n`);
-  writeFileSync(`${BUNDLE}/shared.js`, `${imports.join('')}\nexport default {\n${entries.join('')}};\n`);
+  return `${imports.join('')}\nconst table = {\n${entries.join('')}};\nexport default table;\n`;
+}
+
+/** Returns the files that the daemon shares with plugins. */
+async function bundleDaemon(shared) {
+  const used = new Set();
+  const setupWithout = (externals) => (plugin) => {
+    without(externals, used)(plugin);
+    plugin.onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
+      kind === 'entry-point' || BUNDLED_PACKAGES.test(path) ? undefined : { path, external: true },
+    );
+  };
+  await bundleScript('daemon', setupWithout(shared), { entryPoints: [ENTRIES], sourcemap: true }, withStaticImports);
+  // A script of their own, so that a daemon without them does not read them. Their engines exchange objects only with the daemon.
+  const rows = readdirSync('dist/plugins').map((name) => `'chorale/${name}': () => import('./${name}/index.js')`);
+  await bundleScript('plugins', setupWithout(used), {
+    stdin: { contents: withStaticImports(`export default { ${rows.join()} };`), resolveDir: 'dist/plugins' },
+    ignoreAnnotations: false,
+  });
+  writeFileSync(SHARED, tableOf(used));
+  return used;
+}
+
+/**
+ * The modules that a user's code, or the code that loads it, may import in a running daemon: see core/daemon/loader/libraries.ts. Returns
+ * the shared files that they need.
+ */
+async function bundleExports(shared, { outputs }) {
+  const resolver = 'node_modules/import-meta-resolve/index.js';
+  const checks = filesOfPlugins().filter((file) => file.endsWith('/host-check.js'));
+  const names = Object.fromEntries([
+    ...Object.values(outputs).flatMap(({ entryPoint, exports }) =>
+      Object.values(EXPORTS).includes(entryPoint) ? [[entryPoint, exports]] : [],
+    ),
+    ...checks.map((file) => [file, ['default']]),
+    [resolver, ['moduleResolve', 'resolve']],
+  ]);
+  const used = new Set();
+  const specifierOf = (file) => (file === resolver ? 'import-meta-resolve' : `./${file}`);
+  const rows = Object.keys(names).map((file) => `'${file}': () => require('${specifierOf(file)}')`);
+  await bundleScript('libraries', without(shared, used), {
+    stdin: { contents: `export default { ${rows.join()} };`, resolveDir: '.' },
+    ignoreAnnotations: false,
+    external: ['ldapts'],
+  });
+  const sources = Object.entries(names).map(([file, all]) => [
+    file,
+    `const { ${all.map((name, at) => `${name}: _${at}`).join()} } = globalThis[Symbol.for('chorale.library')]('${file}');
+    export { ${all.map((name, at) => `_${at} as ${name}`).join()} };`,
+  ]);
+  // These hooks run on a thread of their own.
+  sources.push([FRESH_HOOKS, (await bundleModule(FRESH_HOOKS, { write: false })).outputFiles[0].text]);
+  const files = { ...EXPORTS, 'import-meta-resolve': resolver };
+  writeFileSync(`${BUNDLE}/libraries.json`, JSON.stringify({ files, sources: Object.fromEntries(sources) }));
+  return used;
 }
 
 /** It includes the commands of the bundled plugins, and shares no module with other code. */
@@ -157,30 +250,46 @@ async function bundleCommands() {
   });
 }
 
-/** A defined service's thread with the SDK, because its calls wait while a thread starts. */
-async function bundleServiceThread() {
-  // A handler may test an error against the class that it imports from "chorale".
-  const errors = relative(SERVICE_THREAD, 'dist/core/client/protocol/cluster-error.js');
-  const setup = ({ onResolve }) =>
-    onResolve({ filter: /\/cluster-error\.js$/ }, () => ({ path: errors, external: true }));
-  await bundleScript('service', setup, {
-    stdin: { contents: "export * from '../../../../sdk/index.js'; import './main.js';", resolveDir: THREAD_MODULES },
-  });
-  cpSync(`${THREAD_MODULES}/start.cjs`, `${SERVICE_THREAD}/start.cjs`);
-  // The service imports this module as the SDK.
-  const names = Object.keys(await import('./dist/core/sdk/index.js'));
-  const contents = `import * as errors from '${errors}';
-    import { runBundle } from '../../../daemon/loader/load.js';
-    export const { ${names.join()} } = runBundle('service', { '${errors}': { ...errors } });`;
-  await bundleModule(`${SERVICE_THREAD}/main.bundle.js`, {
-    stdin: { contents, resolveDir: SERVICE_THREAD },
-    external: [errors, './entries.js'],
+/** A defined service's thread with the SDK, and with the files that the other libraries share with that. */
+async function bundleServiceThread(shared) {
+  const sdk = EXPORTS['chorale/sdk'];
+  const contents = `${tableOf(shared)}
+    import * as sdk from '${relative(BUNDLE, sdk)}';
+    import '${relative(BUNDLE, THREAD_MODULES)}/main.js';
+    export const shared = table, libraries = { '${sdk}': sdk };`;
+  await bundleScript('service', without(new Set([HELD_FILES]), new Set()), { stdin: { contents, resolveDir: BUNDLE } });
+  await bundleEntry(`${THREAD_MODULES}/start.js`, SERVICE_THREAD, [], { ignoreAnnotations: true });
+}
+
+/** Writes a CommonJS bundle that needs no other file. It takes the daemon's held files from its `module`. */
+async function bundleEntry(main, outfile, modules, options) {
+  const folder = dirname(outfile);
+  const imports = modules.map((file, at) => `import * as bundled${at} from './${relative(dirname(main), file)}';`);
+  const rows = modules.map((file, at) => `[new URL('${relative(folder, file)}', bundleUrl).href, bundled${at}]`);
+  const additions = {
+    [main]: `${imports.join('')} bundledModules = new Map([${rows.join()}]);`,
+    [HELD_FILES]: 'inheritFiles(inheritedFiles);',
+  };
+  const transform = (source, path) => `${source}\n${additions[relative('.', path)] ?? ''}`;
+  const banner = `'use strict';
+var inheritedFiles = module.held, bundleUrl = require('node:url').pathToFileURL(__filename).href, bundledModules;
+// Only load.js imports a relative path by a variable. The entry's last statement sets the table.
+var loaderUrl = new URL('${relative(folder, LOADER)}', bundleUrl);
+var importModule = (url) => Promise.resolve().then(() => bundledModules.get(new URL(url, loaderUrl).href) ?? import(url));`;
+  await build({
+    ...common,
+    ...options,
+    entryPoints: [main],
+    format: 'cjs',
+    outfile,
+    banner: { js: banner },
+    plugins: [withoutImportMeta(folder, transform)],
   });
 }
 
-/** Writes a module whose parts still locate files relative to their original paths. */
-async function bundleModule(outfile, options) {
-  const folder = dirname(outfile);
+/** Builds an ES module whose parts still locate files relative to their original paths. */
+function bundleModule(main, options) {
+  const folder = dirname(main);
   const setup = ({ onLoad }) =>
     onLoad({ filter: /\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8')
@@ -191,7 +300,13 @@ async function bundleModule(outfile, options) {
           `require('node:path').join(import.meta.dirname, '${relative(folder, dirname(path))}')`,
         ),
     }));
-  await build({ ...common, ...options, outfile, banner: { js: REQUIRE }, plugins: [{ name: 'module', setup }] });
+  return build({
+    ...common,
+    ...options,
+    entryPoints: [main],
+    banner: { js: REQUIRE },
+    plugins: [{ name: 'module', setup }],
+  });
 }
 
 /**
@@ -210,22 +325,24 @@ function withStaticImports(source) {
   return [rest, ...imports].join('\n');
 }
 
-/** Writes a script for `runBundle`. */
-async function bundleScript(name, setup, options, transform = (source) => source) {
-  const placeOf = (path) => relative(BUNDLE, TASKS.includes(relative('.', path)) ? bundleOf(path) : path);
-  const asScript = ({ onLoad }) => {
-    // A script has neither import.meta nor import(). A module locates its workers and files relative to its original path.
+/** A script has neither import.meta nor import(). A module locates its workers and files relative to its original path. */
+function withoutImportMeta(folder, transform) {
+  const setup = ({ onLoad }) =>
     onLoad({ filter: /\.js$/ }, ({ path }) => ({
-      contents: transform(readFileSync(path, 'utf8'))
+      contents: transform(readFileSync(path, 'utf8'), path)
         .replace(REQUIRE, '')
-        .replaceAll('import.meta.url', `new URL('${placeOf(path)}', bundleUrl).href`)
+        .replaceAll('import.meta.url', `new URL('${relative(folder, path)}', bundleUrl).href`)
         .replaceAll(
           'import.meta.dirname',
-          `require('node:url').fileURLToPath(new URL('${relative(BUNDLE, dirname(path))}', bundleUrl))`,
+          `require('node:url').fileURLToPath(new URL('${relative(folder, dirname(path)) || '.'}', bundleUrl))`,
         )
         .replace(/await import\((?!['"])/g, 'await importModule('),
     }));
-  };
+  return { name: 'script', setup };
+}
+
+/** Writes a script for `runBundle`. */
+async function bundleScript(name, setup, options, transform = (source) => source) {
   await build({
     ...common,
     ignoreAnnotations: true,
@@ -236,10 +353,7 @@ async function bundleScript(name, setup, options, transform = (source) => source
     outfile: `${BUNDLE}/${name}.js`,
     banner: { js: "(function (require, bundleUrl, importModule) {\n'use strict';" },
     footer: { js: 'return entries;\n})' },
-    plugins: [
-      { name: 'contents', setup },
-      { name: 'script', setup: asScript },
-    ],
+    plugins: [{ name: 'contents', setup }, withoutImportMeta(BUNDLE, transform)],
   });
 }
 

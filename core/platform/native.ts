@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs';
+import { hasFile, heldFiles, loadHeldAddon } from './held-files.js';
 import type { NativeDirect } from './native-direct.js';
 import type { NativeIpc } from './native-ipc.js';
 import type { NativeVerbs } from './native-verbs.js';
-import { packageFolder, requireInPackage } from './package-folder.js';
+import { packageFolder, packageRequire } from './package-folder.js';
 
 /** The buffers a driver lends to `FrameMemory`. */
 export interface FrameBuffers {
@@ -374,13 +374,13 @@ function load(): NativeAddon {
   const paths = [
     `${folder}native/build/Release/chorale.node`,
     `${folder}native/prebuilt/linux-${process.arch}.node`,
-  ].filter((path) => existsSync(path));
+  ].filter(hasFile);
   const needs = 'this part of Chorale needs its native addon for Linux';
   if (paths.length === 0) throw new Error(`${needs}, which has not been built in ${folder}: run ${BUILD_ADDON}.`);
   const failures: unknown[] = [];
   for (const path of paths) {
     try {
-      return requireInPackage(path) as NativeAddon;
+      return (heldFiles() === undefined ? packageRequire()(path) : loadHeldAddon(path)) as NativeAddon;
     } catch (error) {
       failures.push(error);
     }

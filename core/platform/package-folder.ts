@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { heldFiles } from './held-files.js';
 
 /** The end of this file's path, in the sources and in a build. */
 const OWN_PLACE = /(dist\/core\/platform\/package-folder\.js|core\/platform\/package-folder\.ts)$/;
@@ -10,6 +11,8 @@ const requireFrom = (file: string): NodeJS.Require => process.getBuiltinModule('
 
 /** The package's directory, with a trailing slash. In a program's bundle it is the installed package; throws if there is none. */
 export function packageFolder(): string {
+  const held = heldFiles();
+  if (held !== undefined) return held.folder;
   // A CommonJS bundle has no URL, and webpack inserts the path on the machine that made the bundle.
   const url = import.meta.url as string | undefined;
   const own = url ? fileURLToPath(url) : typeof __filename === 'string' ? __filename : undefined;
@@ -30,7 +33,7 @@ export function packageFolder(): string {
   );
 }
 
-/** Loads an addon or a dependency of the package. */
-export function requireInPackage(specifier: string): unknown {
-  return requireFrom(`${packageFolder()}package.json`)(specifier);
+/** The `require` for an addon or a dependency of the package. */
+export function packageRequire(): NodeJS.Require {
+  return requireFrom(`${packageFolder()}package.json`);
 }

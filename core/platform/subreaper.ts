@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { hasFile, heldProgram } from './held-files.js';
 import { packageFolder } from './package-folder.js';
 
 /** A program for native/src/subreaper to run. The fields are those of `struct command`. */
@@ -17,7 +17,7 @@ export interface SubreaperCommand {
 /** As for the addon, the one built on this machine takes precedence over the one from the package. */
 export function subreaperPath(): string {
   const built = join(packageFolder(), 'native/build/Release/chorale-subreaper');
-  return existsSync(built) ? built : join(packageFolder(), `native/prebuilt/linux-${process.arch}.subreaper`);
+  return heldProgram(hasFile(built) ? built : join(packageFolder(), `native/prebuilt/linux-${process.arch}.subreaper`));
 }
 
 /** The format that read_command in native/src/subreaper/main.c reads. */

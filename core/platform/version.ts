@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
+import { heldPath } from './held-files.js';
 import { packageFolder } from './package-folder.js';
 
 /** The Corosync release whose protocols and client interfaces this version implements. */
@@ -8,7 +9,7 @@ const COMPATIBLE_RELEASE = 'Corosync 3.1.7';
 
 /** The version of the package. */
 export function packageVersion(): string {
-  const file = join(packageFolder(), 'package.json');
+  const file = heldPath(join(packageFolder(), 'package.json'));
   return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as { version: string }).version : 'unknown';
 }
 

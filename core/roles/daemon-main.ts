@@ -38,6 +38,7 @@ export async function main(args: readonly string[]): Promise<number> {
     }
     case 'run': {
       if (!call.options.foreground) return startInBackground(args);
+      (await import('../daemon/loader/hold-package.js')).holdPackage();
       const { runDaemon } = await import('./run.js');
       return runDaemon(call.options);
     }

@@ -1,8 +1,9 @@
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
 import type { CapabilityUser } from '../../host/contract/capabilities.js';
 import { optionalNative } from '../../platform/native.js';
 import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
+import { startThread } from '../loader/start-entry.js';
 import type { EventPorts } from './event-ports.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './worker-main.ts' : './worker-main.js', import.meta.url);
@@ -61,7 +62,7 @@ export class LocalWorkers implements Workers {
 
   private startThread(): Worker {
     return atOrdinaryPriority(optionalNative(), () => {
-      const thread = new Worker(MAIN, { resourceLimits: MEMORY, name: 'tasks' });
+      const thread = startThread(MAIN, { resourceLimits: MEMORY, name: 'tasks' });
       thread.on('message', (result: WorkerResult<unknown>) => thread === this.thread && this.finish(result));
       thread.on('error', (error) => thread === this.thread && this.failed(error));
       thread.unref();

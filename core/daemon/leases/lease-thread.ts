@@ -6,7 +6,7 @@ import type { Logger } from '../../base/logger.js';
 import { optionalNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { atOwnPriority } from '../../platform/ordinary-priority.js';
-import { startThread } from '../../platform/start-thread.js';
+import { startThread } from '../loader/start-entry.js';
 import { Cell } from '../../totem/failure/lease-table.js';
 import type { LeaseNetwork } from './lease-sockets.js';
 import { SharedTable } from './shared-table.js';

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 import { attempt } from '../../base/errors.js';
+import { heldPath } from '../../platform/held-files.js';
 
 // An `import` of node:fs reads all its exports, which loads its streams and promises at every start.
 const { accessSync, constants, readFileSync, renameSync, rmSync, statSync, writeFileSync } =
@@ -14,7 +15,7 @@ const CHECKSUM_BYTES = 4;
 const cacheFileOf = (file: string): string => `${file}.cache`;
 
 /** Builds of Node.js can share a V8 version, and yet crash on each other's cache. */
-const nodeBuild = (): string => `${process.version} ${process.arch} ${statSync(process.execPath).size}`;
+const nodeBuild = (): string => `${process.version} ${process.arch} ${statSync(heldPath(process.execPath)).size}`;
 
 /** V8 checks its version and flags, but only the length of the source, and would run a damaged cache. */
 const checksumOf = (source: Buffer, cache: Buffer): number => crc32(cache, crc32(source, crc32(nodeBuild())));
@@ -24,8 +25,8 @@ const checksumOf = (source: Buffer, cache: Buffer): number => crc32(cache, crc32
  * @param renew is tried first in that case
  */
 export function compileScript(file: string, renew?: () => Script): Script {
-  const source = readFileSync(file);
-  const cachedData = attempt(() => readCache(cacheFileOf(file), source));
+  const source = readFileSync(heldPath(file));
+  const cachedData = attempt(() => readCache(heldPath(cacheFileOf(file)), source));
   const renewed = cachedData === undefined && renew !== undefined ? attempt(renew) : undefined;
   if (renewed !== undefined) return renewed;
   return new Script(source.toString(), { filename: file, ...(cachedData !== undefined && { cachedData }) });

@@ -1,20 +1,27 @@
 import { createRequire } from 'node:module';
 import type { Script } from 'node:vm';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { isReplaced } from '../../platform/held-files.js';
 import { compileScript, writeCodeCache } from './code-cache.js';
 import { withDefaultThreshold } from './early-optimization.js';
 import type * as Entries from './entries.js';
 
 export const HAS_BUNDLES = !import.meta.url.endsWith('.ts');
-const SHARED = '../bundle/shared.js';
+/** The bundler does not follow an import by a constant, and so keeps the daemon out of other bundles. */
+const [ENTRIES, SHARED] = ['./entries.js', '../bundle/shared.js'];
+/** The modules of libraries.json call the function under this key. */
+const LIBRARY = Symbol.for('chorale.library');
 
-type BundleName = 'daemon' | 'plugins' | 'service' | 'commands';
+type BundleName = 'daemon' | 'plugins' | 'libraries' | 'service' | 'commands';
+type Modules = Record<string, object>;
 type Importer = (specifier: string) => unknown;
 type Bundle<Exports> = (require: Importer, url: string, load: Importer) => Exports;
 type Plugins = { readonly default: Record<string, () => Promise<unknown>> };
 
+export const inBundleFolder = (name: string): string => fileURLToPath(new URL(`../bundle/${name}`, import.meta.url));
+
 /** Written by esbuild.config.js. A bundle is a script, because Node.js has no API for the code cache of a module. */
-const bundleFile = (name: BundleName): string => fileURLToPath(new URL(`../bundle/${name}.js`, import.meta.url));
+const bundleFile = (name: BundleName): string => inBundleFolder(`${name}.js`);
 
 /** The daemon calls most of its functions, and a command only a few. Few daemons have all plugins. */
 export const cacheBundle = (name: BundleName): Script =>
@@ -26,13 +33,14 @@ export const cacheBundle = (name: BundleName): Script =>
  */
 function mayWriteCache(file: string): boolean {
   const hasFlags = process.execArgv.length > 0 || Boolean(process.env['NODE_OPTIONS']);
-  return file.includes('/node_modules/') && !hasFlags && process.getBuiltinModule('worker_threads').isMainThread;
+  if (!file.includes('/node_modules/') || hasFlags || isReplaced(file)) return false;
+  return process.getBuiltinModule('worker_threads').isMainThread;
 }
 
 /** @param shared the modules that the bundle uses and does not contain */
 export function runBundle<Exports>(
   name: BundleName,
-  shared: Record<string, object> = {},
+  shared: Modules = {},
   load: Importer = (specifier) => import(specifier),
 ): Exports {
   const file = bundleFile(name);
@@ -43,13 +51,35 @@ export function runBundle<Exports>(
     name === 'commands' ? compile() : withDefaultThreshold(compile)
   ).runInThisContext() as Bundle<Exports>;
   const require = createRequire(file);
-  return bundle((specifier) => shared[specifier] ?? require(specifier), pathToFileURL(file).href, load);
+  // The reload of a plugin evicts changed packages from the cache of `require`.
+  const modules = { ...shared };
+  return bundle((specifier) => (modules[specifier] ??= require(specifier) as object), pathToFileURL(file).href, load);
+}
+
+/**
+ * Lets this thread load the package's libraries from their bundle, which it reads only then.
+ * @param loaded the libraries that the thread has already, by file
+ */
+export function offerLibraries(shared: Modules, loaded: Modules = {}): void {
+  let bundle: { readonly default: Record<string, () => object> } | undefined;
+  const load = (file: string): object => loaded[file] ?? (bundle ??= runBundle('libraries', shared))!.default[file]!();
+  Object.defineProperty(globalThis, LIBRARY, { value: load, configurable: true });
+}
+
+export const loadLibrary = (file: string): object =>
+  (Reflect.get(globalThis, LIBRARY) as (file: string) => object)(file);
+
+/** Loads the modules that the daemon shares with plugins, and offers the libraries that use them. */
+export async function loadShared(): Promise<Modules> {
+  const shared = ((await import(SHARED)) as { default: Modules }).default;
+  offerLibraries(shared);
+  return shared;
 }
 
 /** Loads the daemon's code: the bundle in a build, and the modules otherwise. */
 export async function loadEntries(): Promise<typeof Entries> {
-  if (!HAS_BUNDLES) return import('./entries.js');
-  const shared = ((await import(SHARED)) as { default: Record<string, object> }).default;
+  if (!HAS_BUNDLES) return import(ENTRIES) as Promise<typeof Entries>;
+  const shared = await loadShared();
   let plugins: Plugins | undefined;
   return runBundle('daemon', shared, async (specifier) => {
     if (specifier.startsWith('chorale/')) plugins ??= runBundle<Plugins>('plugins', shared);

@@ -1,7 +1,8 @@
-import { fork, type ChildProcess } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { loadNative } from '../../platform/native.js';
 import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
+import { startProcess } from '../loader/start-entry.js';
 import { abort, type HelperAnswer, type HelperRequest } from './messages.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url);
@@ -66,7 +67,7 @@ export class ProcessHelper {
       const tableFd = this.leases?.tableFd;
       const stdio: (number | 'ignore' | 'inherit' | 'ipc')[] = ['ignore', 'ignore', 'inherit', 'ipc'];
       const table = tableFd === undefined ? [] : [String(stdio.push(tableFd) - 1)];
-      const child = fork(MAIN, [this.socket, this.mark, ...table], {
+      const child = startProcess(MAIN, [this.socket, this.mark, ...table], {
         execArgv: [...process.execArgv.filter((flag) => !flag.startsWith('--inspect')), ...MEMORY],
         serialization: 'advanced',
         stdio,

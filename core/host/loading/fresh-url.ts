@@ -61,7 +61,7 @@ export function packageFolder(file: string): string | undefined {
 
 /** The latest change of any file in an installed package or its dependencies. */
 export function changedMs(folder: string, seen = new Set<string>()): number {
-  if (seen.has(folder)) return 0;
+  if (seen.has(folder) || !existsSync(folder)) return 0;
   seen.add(folder);
   let latest = newestIn(folder);
   for (const name of dependenciesOf(folder)) {

@@ -225,6 +225,8 @@ int main(void) {
   sigset_t set;
   sigfillset(&set);
   sigprocmask(SIG_SETMASK, &set, NULL);
+  // The helper knows a subreaper by its name, which the kernel takes from the path. That may be a link in /proc.
+  prctl(PR_SET_NAME, "chorale-subreaper");
   struct command command;
   if (fcntl(HELPER, F_SETFD, FD_CLOEXEC) != 0 || fcntl(HELPER, F_SETFL, 0) != 0 || !read_command(&command)) {
     fputs("chorale-subreaper is started by Chorale only\n", stderr);

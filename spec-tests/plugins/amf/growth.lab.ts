@@ -31,7 +31,7 @@ describe('AMF: large configurations', function () {
   it('reach the event loop unchanged from the thread that parses them', () => {
     for (const fileOf of Object.values(LARGE_FILES)) {
       const source = { file: 'amf', text: fileOf(3, '/bin/a') };
-      const received = unpack(structuredClone(parseTask.run({ ...source, packs: true })));
+      const received = unpack(structuredClone(parseTask.run(source)));
       expect(received).to.have.property('configuration');
       expect(received).to.deep.equal(parseText(source));
       expect(JSON.stringify(received), 'the order of keys').to.equal(JSON.stringify(parseText(source)));

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { attempt } from '../../../base/errors.js';
 import { packageFolder } from '../../../platform/package-folder.js';
+import { heldCommand } from '../../loader/start-entry.js';
+import { isPackageReplaced } from '../../loader/hold-package.js';
 import type { ClusterConfig } from '../model.js';
 import { Source, type Fault } from './faults.js';
 
@@ -31,16 +33,22 @@ export interface Restart extends Invocation {
 /** Separates the result from whatever the plugins print. */
 const MARK = '\nchorale faults: ';
 
+const HELD_VALIDATOR = new URL('../../loader/validator.js', import.meta.url);
+
 /** The candidate goes to standard input, because it may have passwords. */
 export function validatorCommand(candidate: Candidate | Restart): {
   program: string;
   arguments: string[];
+  environment?: Record<string, string>;
   input: string;
 } {
+  const input = serialize(candidate).toString('base64');
+  // Only the daemon's own release knows the form of its parsed configuration.
+  if ('config' in candidate && isPackageReplaced()) return { ...heldCommand(HELD_VALIDATOR, []), input };
   return {
     program: process.execPath,
     arguments: [join(packageFolder(), 'dist/core/cli/choraled.js'), '--validate'],
-    input: serialize(candidate).toString('base64'),
+    input,
   };
 }
 

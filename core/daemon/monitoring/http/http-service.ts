@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MessageChannel, Worker } from 'node:worker_threads';
+import { MessageChannel, type Worker } from 'node:worker_threads';
 import type { Logger } from '../../../base/logger.js';
 import { messageOf } from '../../../base/errors.js';
 import type { HttpConfig } from '../../config/model.js';
 import type { PriorityControl } from '../../../platform/ordinary-priority.js';
 import { RESTART_SECONDS, RestartingThread } from '../../../platform/restarting-thread.js';
+import { startThread } from '../../loader/start-entry.js';
 import type { HttpMount, HttpThreadData } from './mount.js';
 import type { AnswerMessage, QueryMessage, Queries, QueryName } from './queries.js';
 
@@ -70,7 +71,7 @@ export class HttpService {
     });
     const workerData: HttpThreadData = { config: this.config, mounts };
     const transferList = mounts.map(({ port }) => port);
-    const worker = new Worker(MAIN, { workerData, transferList, resourceLimits: MEMORY, name: 'http' });
+    const worker = startThread(MAIN, { workerData, transferList, resourceLimits: MEMORY, name: 'http' });
     worker.unref();
     return worker.on('message', (message: QueryMessage | ThreadLogLine) => {
       if (!('severity' in message)) return void this.answer(worker, message);

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { messageOf } from '../../../base/errors.js';
 import type { Logger } from '../../../base/logger.js';
 import { KeyFile } from '../../../platform/key-file.js';
@@ -9,6 +9,7 @@ import type { CapabilityUser } from '../../../host/contract/capabilities.js';
 import type { PriorityControl } from '../../../platform/ordinary-priority.js';
 import { RESTART_SECONDS, RestartingThread } from '../../../platform/restarting-thread.js';
 import { sodiumCipher } from '../../../platform/sodium-cipher.js';
+import { startThread } from '../../../daemon/loader/start-entry.js';
 import type { SatelliteLinksPort, ServerOrder, ServerReport, ServerRules } from '../server/messages.js';
 import type { EventPorts } from '../../../daemon/capabilities/event-ports.js';
 
@@ -63,7 +64,7 @@ export class ServerThread {
   private createWorker(): Worker {
     const { nodeId, rules, config } = this;
     const workerData = { nodeId, listen: { host: config.host, port: config.port }, rules };
-    const worker = new Worker(MAIN, { workerData, resourceLimits: MEMORY, name: 'satellites' });
+    const worker = startThread(MAIN, { workerData, resourceLimits: MEMORY, name: 'satellites' });
     worker.unref();
     return worker;
   }

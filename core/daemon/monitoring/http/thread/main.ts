@@ -6,8 +6,14 @@ import { HttpServer } from './http-server.js';
 const daemon = parentPort!;
 const { config, mounts } = workerData as HttpThreadData;
 const server = new HttpServer(config, new DaemonPort(daemon), (line) => daemon.postMessage(line));
-for (const { prefix, module, port } of mounts) {
-  const { default: open } = (await import(module)) as { default: OpenMount };
-  server.mounts.set(prefix, await open(port, config));
+
+async function serve(): Promise<void> {
+  for (const { prefix, module, port } of mounts) {
+    const { default: open } = (await import(module)) as { default: OpenMount };
+    server.mounts.set(prefix, await open(port, config));
+  }
+  await server.listen();
 }
-await server.listen();
+
+// A CommonJS bundle has no top-level await. A rejection ends the thread all the same.
+void serve();

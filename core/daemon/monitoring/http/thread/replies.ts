@@ -1,6 +1,8 @@
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
 import { attempt } from '../../../../base/errors.js';
+import { filesIn, heldPath } from '../../../../platform/held-files.js';
 import { plainJson } from '../../../../base/plain-json.js';
 import type { OperationRequest } from '../../../../host/contract/plugin-monitoring.js';
 import { exposition, EXPOSITION_TYPE, type Sample } from '../metrics/exposition.js';
@@ -35,7 +37,7 @@ export interface Route {
   reply(body: string, from: string, query: URLSearchParams): Promise<Reply>;
 }
 
-const PAGE = new URL('../page/', import.meta.url);
+const PAGE = fileURLToPath(new URL('../page/', import.meta.url));
 const HTML = 'text/html; charset=utf-8';
 const SCRIPT = 'text/javascript; charset=utf-8';
 /** Path, file and content type of the page's static files. */
@@ -43,7 +45,7 @@ const FILES = [
   ['/', 'index.html', HTML],
   ['/page.css', 'page.css', 'text/css; charset=utf-8'],
   ['/icon.svg', 'icon.svg', 'image/svg+xml'],
-  ...readdirSync(PAGE).flatMap((file) => (file.endsWith('.js') ? [[`/${file}`, file, SCRIPT] as const] : [])),
+  ...filesIn(PAGE).flatMap((file) => (file.endsWith('.js') ? [[`/${file}`, file, SCRIPT] as const] : [])),
 ] as const;
 
 /** The paths that a plugin can have: `/SERVICE` and `/SERVICE.js`. */
@@ -92,7 +94,7 @@ export function routesTo(daemon: Daemon, answers: AnswerCounts): RouteOf {
     ['/healthz', get(true, alive)],
     ['/readyz', get(true, ready)],
     ...FILES.map(([path, file, type]): [string, Route] => {
-      const page: Reply = { status: 200, type, body: readFileSync(new URL(file, PAGE)) };
+      const page: Reply = { status: 200, type, body: readFileSync(heldPath(PAGE + file)) };
       return [path, get(true, () => Promise.resolve(page))];
     }),
   ]);
@@ -114,7 +116,7 @@ async function pluginRoutes(daemon: Daemon): Promise<ReadonlyMap<string, Route>>
       });
     }
     if (page === undefined) continue;
-    const script = await readFile(new URL(page)).then(
+    const script = await readPage(page).then(
       (body): Reply => ({ status: 200, type: SCRIPT, body }),
       () => textReply(500, `the script of ${service} cannot be read`),
     );
@@ -124,6 +126,10 @@ async function pluginRoutes(daemon: Daemon): Promise<ReadonlyMap<string, Route>>
     );
   }
   return routes;
+}
+
+async function readPage(url: string): Promise<Buffer> {
+  return await readFile(heldPath(fileURLToPath(url)));
 }
 
 function get(isOpen: boolean, answer: Route['reply']): Route {

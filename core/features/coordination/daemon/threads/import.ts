@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { attempt } from '../../../../base/errors.js';
+import { serveLibrariesIfReplaced } from '../../../../daemon/loader/libraries.js';
 import { PluginError } from '../../../../host/contract/errors.js';
 import { importError, importPlugin, type ImportOptions } from '../../../../host/loading/import-plugin.js';
 import { locatePlugin } from '../../../../host/loading/locate-plugin.js';
@@ -22,6 +23,7 @@ const IMPORT_MS = 30_000;
 
 /** As `importPlugin`, but the module of a defined service is imported only by worker threads. */
 export async function importContained(named: string, options: ImportOptions): Promise<Plugin> {
+  serveLibrariesIfReplaced();
   const place = locatePlugin(named, options);
   if (!isAbsolute(place) || options.settings?.['worker_thread'] === 'no') return importPlugin(place, options);
   if (!looksLikeEngine(place)) return (await importInThread(place, options)) ?? importPlugin(place, options);

@@ -4,19 +4,14 @@ import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { toBytes } from '../../../../base/bytes.js';
+import { hooksUrl, requiredLibrary, serveLibraries, type Loader } from '../../../../daemon/loader/libraries.js';
 import { hashOf } from '../../protocol/defined.js';
 import type { ThreadData } from './messages.js';
-import { BUNDLE_URL, initialize, load, notBundled, resolve, type Sources } from './source-hooks.js';
+import { BUNDLE_URL, CHORALE, initialize, load, notBundled, resolve, type Sources } from './source-hooks.js';
 
 const OWN_CODE = new URL('../../../../', import.meta.url).href;
-/** The thread's own bundle exports the SDK. */
-const SDK = new URL('coordination/daemon/threads/main.bundle.js', OWN_CODE).href;
-
-interface Loader {
-  /** Since Node.js 22.15. */
-  registerHooks?(hooks: object): void;
-  _resolveFilename(request: string, parent?: { filename?: string }, ...rest: unknown[]): string;
-}
+/** The file that imports the service: see `SERVICE_THREAD` in esbuild.config.js. */
+const IMPORTER = new URL('coordination/daemon/threads/start.cjs', OWN_CODE).href;
 
 /**
  * Imports a module from the sources that an earlier thread has read, or else reads them and returns them with their hash. A service's files may
@@ -30,11 +25,12 @@ export async function importPinned(
   if (bundle !== undefined)
     sources.set(`load ${url}`, { format: 'module', source: new TextDecoder().decode(bundle.slice()) });
   if (bundle !== undefined) process.setSourceMapsEnabled(true);
-  // `require` refuses a module that is still being evaluated.
+  // start.ts offers the libraries when this bundle has been evaluated.
   await Promise.resolve();
+  serveLibraries();
   const collect = pinModules(sources);
   pinCommonJs(sources);
-  // See start.cts.
+  // See pinned-reads.ts.
   const files = Object.assign(fs.readFileSync, { sources: sources as Sources | undefined });
   beginning();
   const namespace = (await import(url).finally(() => (files.sources = undefined))) as Record<string, unknown>;
@@ -55,7 +51,7 @@ function hashOfTexts(sources: Sources): number {
 
 /** Returns the function that completes `sources`. */
 function pinModules(sources: Sources): () => void {
-  const data = { sources, ownCode: OWN_CODE, sdk: SDK };
+  const data = { sources, ownCode: OWN_CODE, importer: IMPORTER };
   const { registerHooks } = module as unknown as Loader;
   if (registerHooks !== undefined) {
     initialize(data);
@@ -63,9 +59,10 @@ function pinModules(sources: Sources): () => void {
     return () => undefined;
   }
   const { port1, port2: port } = new MessageChannel();
-  // A file would be read through libuv's thread pool.
-  const hooks = fs.readFileSync(new URL('./source-hooks.js', import.meta.url), 'base64');
-  module.register(`data:text/javascript;base64,${hooks}`, { data: { ...data, port }, transferList: [port] });
+  module.register(hooksUrl(new URL('./source-hooks.js', import.meta.url)), {
+    data: { ...data, port },
+    transferList: [port],
+  });
   return () => {
     for (let next; (next = receiveMessageOnPort(port1));) sources.set(...(next.message as [string, unknown]));
     port1.close();
@@ -77,7 +74,8 @@ function pinCommonJs(sources: Sources): void {
   const loader = module as unknown as Loader;
   const find = loader._resolveFilename.bind(loader);
   loader._resolveFilename = (request, parent, ...rest) => {
-    if (request === 'chorale/sdk') return fileURLToPath(SDK);
+    const library = CHORALE.test(request) ? requiredLibrary(request) : undefined;
+    if (library !== undefined) return library;
     if (parent?.filename === fileURLToPath(BUNDLE_URL) && !module.isBuiltin(request)) throw notBundled(request);
     const question = `require ${request} ${parent?.filename} ${JSON.stringify(rest[1])}`;
     if (!sources.has(question)) sources.set(question, find(request, parent, ...rest));

@@ -1,13 +1,14 @@
-import { fork } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
+import { pathToFileURL } from 'node:url';
 import { serialize } from 'node:v8';
-import { Worker, getEnvironmentData } from 'node:worker_threads';
+import { getEnvironmentData, type Worker } from 'node:worker_threads';
 import { messageOf } from '../../../../base/errors.js';
 import { withLargerNewSpace } from '../../../../daemon/process/v8-flags.js';
 import { optionalNative } from '../../../../platform/native.js';
 import { atOrdinaryPriority } from '../../../../platform/ordinary-priority.js';
 import { packageFolder } from '../../../../platform/package-folder.js';
+import * as entries from '../../../../daemon/loader/start-entry.js';
 import {
   CONSOLE_TO_LOG,
   Field,
@@ -21,8 +22,8 @@ import {
   type ThreadData,
 } from './messages.js';
 
-/** The build puts the entry and its bundle here: see `SERVICE_THREAD` in esbuild.config.js. */
-const MAIN = 'dist/core/coordination/daemon/threads/start.cjs';
+/** The build puts the bundle of start.ts here: see `SERVICE_THREAD` in esbuild.config.js. */
+const main = (): URL => pathToFileURL(`${packageFolder()}dist/core/coordination/daemon/threads/start.cjs`);
 const LOADER_OPTION = /^(?:-r|--require|--import|--(?:experimental-)?loader|-C|--conditions)(=|$)/;
 
 /** A worker thread or a child process that runs a service's code, and keeps `ThreadData.progress` up to date. */
@@ -45,11 +46,9 @@ export function fullHeap(heapMb: number): string {
   return `has exceeded the memory limit of ${heapMb} MiB: correct it, or raise limits.heapMb`;
 }
 
-export function startThread(data: ThreadData, heapMb: number, listener: RuntimeListener): Runtime {
-  // The thread of release 0.7.0 reads this field after a downgrade of the package.
-  const workerData = { ...data, offersProcess: true };
+export function startThread(workerData: ThreadData, heapMb: number, listener: RuntimeListener): Runtime {
   const resourceLimits = { maxOldGenerationSizeMb: heapMb };
-  const create = (): Worker => new Worker(packageFolder() + MAIN, { workerData, resourceLimits, name: 'service' });
+  const create = (): Worker => entries.startThread(main(), { workerData, resourceLimits, name: 'service' });
   const worker = atOrdinaryPriority(optionalNative(), () => withLargerNewSpace(create));
   let failure: string | undefined;
   worker.on('message', listener.message);
@@ -75,7 +74,7 @@ export function startThread(data: ThreadData, heapMb: number, listener: RuntimeL
 /** The code runs on the main thread of the process, where any addon or loader works. */
 export function startProcess({ progress, ...module }: ThreadData, heapMb: number, listener: RuntimeListener): Runtime {
   const child = atOrdinaryPriority(optionalNative(), () =>
-    fork(packageFolder() + MAIN, {
+    entries.startProcess(main(), [], {
       execArgv: [...loaderOptions(process.execArgv), `--max-old-space-size=${heapMb}`],
       stdio: ['pipe', 'inherit', 'inherit', 'ipc', 'pipe'],
       serialization: 'advanced',

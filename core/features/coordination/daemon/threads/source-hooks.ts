@@ -9,15 +9,15 @@ export interface HookData {
   readonly sources: Sources;
   /** The URL of Chorale's own code, which is not remembered. */
   readonly ownCode: string;
-  /** It is also what imports the service. */
-  readonly sdk: string;
+  /** The file of Chorale that imports the service. */
+  readonly importer: string;
   /** Gets each new entry, if the hooks have only a copy of `sources`. */
   readonly port?: MessagePort;
 }
 
 type Next<Context, Output> = (name: string, context: Context) => Output | Promise<Output>;
 
-const CHORALE = /^chorale(\/|$)/;
+export const CHORALE = /^chorale(\/|$)/;
 
 /** The name of a deployed service's module. There is no such file. */
 export const BUNDLE_URL = 'file:///deployed/bundle.mjs';
@@ -40,11 +40,11 @@ export function resolve(
   next: Next<ResolveHookContext, ResolveFnOutput>,
 ) {
   // Another copy of Chorale beside the service need not fit this daemon's threads.
-  if (specifier === 'chorale/sdk') return { url: data.sdk, format: 'module', shortCircuit: true };
-  if (CHORALE.test(specifier)) return next(specifier, { ...context, parentURL: data.sdk });
+  if (CHORALE.test(specifier)) return next(specifier, { ...context, parentURL: data.importer });
   if (specifier === BUNDLE_URL) return { url: specifier, format: 'module', shortCircuit: true };
   if (context.parentURL === BUNDLE_URL && !isBuiltin(specifier)) throw notBundled(specifier);
-  if (context.parentURL !== data.sdk && context.parentURL?.startsWith(data.ownCode)) return next(specifier, context);
+  if (context.parentURL !== data.importer && context.parentURL?.startsWith(data.ownCode))
+    return next(specifier, context);
   return remembered(`resolve ${specifier} ${context.parentURL} ${[...context.conditions]}`, () =>
     next(specifier, context),
   );

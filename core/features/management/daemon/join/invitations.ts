@@ -1,9 +1,10 @@
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { messageOf } from '../../../../base/errors.js';
 import type { Logger } from '../../../../base/logger.js';
 import type { ClusterConfig } from '../../../../daemon/config/model.js';
 import { loadNative } from '../../../../platform/native.js';
 import { atOrdinaryPriority } from '../../../../platform/ordinary-priority.js';
+import { startThread } from '../../../../daemon/loader/start-entry.js';
 import { formatToken, newToken, type JoinToken } from '../../protocol/join-channel.js';
 import { MAX_TOKENS, type ManageReplies } from '../../../../client/protocol/management.js';
 import type { ListenerOrder, ListenerReport } from './messages.js';
@@ -89,7 +90,7 @@ export class Invitations {
 
   private startThread({ system }: ClusterConfig): Worker {
     const options = { workerData: system.joinPort, resourceLimits: MEMORY, name: 'join' };
-    const thread = atOrdinaryPriority(loadNative(), () => new Worker(MAIN, options));
+    const thread = atOrdinaryPriority(loadNative(), () => startThread(MAIN, options));
     thread.on('message', (report: ListenerReport) => thread === this.thread && this.reported(report));
     thread.on('error', (error) => {
       this.log.log('error', `the join listener has failed, and its tokens are void: ${messageOf(error)}`);

@@ -1,7 +1,6 @@
-// The entry of a service's thread. It is CommonJS, because the loader of ES modules keeps the `readFileSync` that it first finds.
+// A service's thread runs this first, because the loader of ES modules keeps the `readFileSync` that it first finds.
 const fs = process.getBuiltinModule('fs');
 const read = fs.readFileSync;
-const MAIN = './main.bundle.js';
 
 /** While `sources` is set, it remembers the texts that are read, which include all CommonJS modules. */
 function readPinned(...args: Parameters<typeof read>): unknown {
@@ -15,6 +14,3 @@ function readPinned(...args: Parameters<typeof read>): unknown {
 readPinned.sources = undefined as Map<string, unknown> | undefined;
 
 Object.assign(fs, { readFileSync: readPinned });
-// An import would wait for libuv's thread pool, which the program of an embedded node may have filled.
-if (process.features.require_module) module.require(MAIN);
-else void import(MAIN);
