@@ -17,7 +17,7 @@ const LIBRARIES = [
   'dist/core/daemon/log/winston.js',
   'dist/plugins/amf/configuration/jsonc.js',
 ];
-const ENTRIES = 'dist/core/daemon/loader/entries.js';
+const ENTRIES = 'dist/core/roles/entries.js';
 const LOADER = 'dist/core/daemon/loader/load.js';
 const BUNDLE = 'dist/core/daemon/bundle';
 const SHARED = `${BUNDLE}/shared.js`;
@@ -36,7 +36,7 @@ const THREADS = {
     ...filesOfPlugins().filter((file) => file.endsWith('-task.js')),
   ],
   'dist/core/daemon/leases/main.js': [],
-  'dist/core/daemon/loader/validator.js': [SHARED],
+  'dist/core/roles/validator-main.js': [SHARED],
   'dist/core/daemon/monitoring/http/thread/main.js': ['dist/core/features/coordination/daemon/http/thread/api.js'],
   'dist/core/daemon/process-helper/main.js': [],
   'dist/core/features/management/daemon/join/main.js': [],

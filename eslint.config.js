@@ -75,9 +75,6 @@ const exceptions = {
   'features/coordination/daemon/http': ['features/coordination/client'],
   // "chorale init" and "join" write a node's files before it has a daemon.
   'features/management/cli': ['daemon/config', 'daemon/state'],
-
-  // Only this import runs upward: the file is the root of the daemon's bundle.
-  'daemon/loader/entries.ts': ['roles'],
 };
 
 for (const [path, more] of Object.entries(exceptions)) {

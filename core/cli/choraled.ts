@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { loadEntries } from '../daemon/loader/load.js';
+import { loadEntries } from '../roles/load-entries.js';
 import { setV8Flags } from '../daemon/process/v8-flags.js';
 
 // First, because loading the daemon grows the heap.

@@ -26,7 +26,7 @@ const isSource = import.meta.url?.endsWith('/embedded-node.ts');
 /** The thread runs the installed package, also if this file is part of a program's bundle. */
 function threadFile(): string {
   try {
-    return join(packageFolder(), isSource ? 'core/daemon/embedded/thread.ts' : 'dist/core/daemon/embedded/thread.js');
+    return join(packageFolder(), isSource ? 'core/roles/embedded-thread.ts' : 'dist/core/roles/embedded-thread.js');
   } catch (error) {
     throw new ClusterError('START_FAILED', messageOf(error), { cause: error });
   }

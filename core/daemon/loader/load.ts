@@ -4,11 +4,10 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { isReplaced } from '../../platform/held-files.js';
 import { compileScript, writeCodeCache } from './code-cache.js';
 import { withDefaultThreshold } from './early-optimization.js';
-import type * as Entries from './entries.js';
 
 export const HAS_BUNDLES = !import.meta.url.endsWith('.ts');
 /** The bundler does not follow an import by a constant, and so keeps the daemon out of other bundles. */
-const [ENTRIES, SHARED] = ['./entries.js', '../bundle/shared.js'];
+const SHARED = '../bundle/shared.js';
 /** The modules of libraries.json call the function under this key. */
 const LIBRARY = Symbol.for('chorale.library');
 
@@ -16,7 +15,6 @@ type BundleName = 'daemon' | 'plugins' | 'libraries' | 'service' | 'commands';
 type Modules = Record<string, object>;
 type Importer = (specifier: string) => unknown;
 type Bundle<Exports> = (require: Importer, url: string, load: Importer) => Exports;
-type Plugins = { readonly default: Record<string, () => Promise<unknown>> };
 
 export const inBundleFolder = (name: string): string => fileURLToPath(new URL(`../bundle/${name}`, import.meta.url));
 
@@ -74,15 +72,4 @@ export async function loadShared(): Promise<Modules> {
   const shared = ((await import(SHARED)) as { default: Modules }).default;
   offerLibraries(shared);
   return shared;
-}
-
-/** Loads the daemon's code: the bundle in a build, and the modules otherwise. */
-export async function loadEntries(): Promise<typeof Entries> {
-  if (!HAS_BUNDLES) return import(ENTRIES) as Promise<typeof Entries>;
-  const shared = await loadShared();
-  let plugins: Plugins | undefined;
-  return runBundle('daemon', shared, async (specifier) => {
-    if (specifier.startsWith('chorale/')) plugins ??= runBundle<Plugins>('plugins', shared);
-    return plugins?.default[specifier]?.() ?? import(specifier);
-  });
 }

@@ -1,6 +1,7 @@
 import { silentLogger } from '../../base/logger.js';
-import { HAS_BUNDLES, loadEntries } from '../../daemon/loader/load.js';
+import { HAS_BUNDLES } from '../../daemon/loader/load.js';
 import { setV8Flags } from '../../daemon/process/v8-flags.js';
+import { loadEntries } from '../load-entries.js';
 import type * as Replaying from './index.js';
 
 /** Only for a command's own process: it sets the daemon's V8 flags, without which the bundle's code cache is not valid. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { getHeapSpaceStatistics } from 'node:v8';
 import { Worker } from 'node:worker_threads';
-import { loadEntries } from '../../../core/daemon/loader/load.js';
+import { loadEntries } from '../../../core/roles/load-entries.js';
 import { setV8Flags } from '../../../core/daemon/process/v8-flags.js';
 
 const SIGNAL =

@@ -33,7 +33,7 @@ export interface Restart extends Invocation {
 /** Separates the result from whatever the plugins print. */
 const MARK = '\nchorale faults: ';
 
-const HELD_VALIDATOR = new URL('../../loader/validator.js', import.meta.url);
+const HELD_VALIDATOR = new URL('../../../roles/validator-main.js', import.meta.url);
 
 /** The candidate goes to standard input, because it may have passwords. */
 export function validatorCommand(candidate: Candidate | Restart): {

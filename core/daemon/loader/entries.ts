@@ -1,4 +1,0 @@
-/** The root of the daemon's bundle. The bundle evaluates all entries at once, so their modules must start nothing. */
-export const daemon = () => import('../../roles/daemon-main.js');
-export const embedded = () => import('../../roles/embedded-main.js');
-export const replay = () => import('../../roles/replay/index.js');
