@@ -8,12 +8,11 @@ import {
 } from '../../../../../core/features/coordination/deployment/contract.js';
 import { DeploymentEngine } from '../../../../../core/features/coordination/deployment/engine.js';
 import { deploymentPlugin } from '../../../../../core/features/coordination/deployment/plugin.js';
-import { DEPLOYMENT_ENGINE } from '../../../../../core/features/coordination/deployment/token.js';
 import { provide, type Capabilities, type CapabilityUser } from '../../../../../core/host/contract/capabilities.js';
-import { engineModule } from '../../../../../core/host/contract/engine-module.js';
 import type { Plugin } from '../../../../../core/host/contract/plugin.js';
 import { DEPLOYMENTS, type Change, type ChangeResult } from '../../../../../core/client/protocol/deployment.js';
 import { DEFINITION } from '../../../../../core/client/protocol/sessions.js';
+import { wrapEngine } from '../../../../support/wrap-engine.js';
 import { QUICK_RING } from '../../../../system/sim/cluster-run.js';
 
 /** A simulated bundle is this as JSON. */
@@ -71,12 +70,10 @@ export class Deployer {
   pluginOf(nodeId: number): Plugin {
     const limits = this.seed % 2 === 0 ? { snapshotAfterBytes: 1000, retainedBytes: 0 } : {};
     const node: DeploymentNode = { host: () => this.sim.node(nodeId).host, refusalOf: () => undefined };
-    const module = engineModule({
-      uses: { actions: DEPLOYMENT_ACTIONS },
-      provides: [DEPLOYMENT_ENGINE],
-      create: (context, { actions }) => new DeploymentEngine(context, node, actions, limits),
-    });
-    return { ...deploymentPlugin(node), module };
+    return wrapEngine(
+      deploymentPlugin(node),
+      (context, _create, { actions }) => new DeploymentEngine(context, node, actions as DeploymentActions, limits),
+    );
   }
 
   capabilitiesOf(nodeId: number): Capabilities {
