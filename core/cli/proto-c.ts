@@ -1,5 +1,7 @@
 import protobuf from 'protobufjs';
-import { fieldsOf, parseProto, snakeCase } from './proto-source.js';
+import { cClient, cComment } from './proto-c-client.js';
+import { serviceOf } from './proto-service.js';
+import { ProtoError, fieldsOf, isUnpacked, parseProto, rivalsOf, snakeCase } from './proto-source.js';
 
 /** The C type of each scalar, and its wire kind in `native/ais/src/proto.h`. */
 const SCALARS: Readonly<Record<string, readonly [type: string, kind: string]>> = {
@@ -25,7 +27,7 @@ const RESERVED = new Set(
   (
     'alignas alignof auto bool break case char const constexpr continue default do double else enum extern false float for ' +
     'goto if inline int long nullptr register restrict return short signed sizeof static struct switch true typedef typeof ' +
-    'union unsigned void volatile while'
+    'union unsigned void volatile while asm errno linux unix'
   ).split(' '),
 );
 
@@ -35,16 +37,23 @@ export interface CFiles {
 }
 
 /**
- * Generates C structures for a .proto file, and the tables with which `native/ais/src/proto.c` encodes and decodes them. All names
- * start with `prefix`. Supports the same features as `generateCodec`. Throws a ProtoError.
+ * Generates C structures for a .proto file, and the tables with which the runtime encodes and decodes them, and for a service the
+ * functions of its client. All names start with `baseName`, which is that of the two files. Supports the same features as `generateCodec`. Throws a ProtoError.
  */
 export function generateC(
   proto: string,
   fileName: string,
-  prefix: string,
+  baseName: string,
   directories: readonly string[] = [],
 ): CFiles {
-  const { types, enums } = parseProto(proto, fileName, { keepCase: true, directories });
+  const prefix = baseName.replace(/[-.]/g, '_');
+  if (!/^[a-z_]\w*$/i.test(prefix) || prefix === 'chorale' || prefix === 'proto')
+    throw new ProtoError(`the C names cannot begin with "${baseName}"; give --c a path like "registry"`);
+  const parsed = parseProto(proto, fileName, { keepCase: true, directories });
+  const { types, enums } = parsed;
+  const service = serviceOf(parsed, fileName);
+  const tables = types.flatMap(({ name }) => ['type', 'fields'].map((end) => `${prefix}_${snakeCase(name)}_${end}`));
+  const client = service && cClient(service, prefix, tables);
   const made = `/* Generated from ${fileName} by "chorale proto --c". Do not edit. */`;
   const guard = `${prefix.toUpperCase()}_MESSAGES_H`;
   const structures = types.map((type) => structure(type, prefix, fileName));
@@ -54,25 +63,29 @@ export function generateC(
       `#ifndef ${guard}`,
       `#define ${guard}`,
       '',
-      '#include "proto.h"',
-      '',
+      ...(client === undefined
+        ? ['#include "proto.h"', '']
+        : ['#include <chorale/rpc.h>', '', '#ifdef __cplusplus', 'extern "C" {', '#endif', '']),
       ...enums.flatMap((declared) => enumeration(declared, prefix)),
       ...structures.flatMap(({ declaration }) => [...declaration, '']),
+      ...(client === undefined ? [] : [...client.declarations, '#ifdef __cplusplus', '}', '#endif', '']),
       '#endif',
       '',
     ].join('\n'),
-    source: [made, `#include "${prefix}.h"`, ...structures.flatMap(({ table }) => ['', ...table]), ''].join('\n'),
+    source: [
+      made,
+      `#include "${baseName}.h"`,
+      ...structures.flatMap(({ table }) => ['', ...table]),
+      ...(client?.definitions ?? []),
+      '',
+    ].join('\n'),
   };
-}
-
-function comment(text: string | null | undefined, indent = ''): string[] {
-  return text ? [`${indent}/* ${text.replace(/\s+/g, ' ').replaceAll('*/', '* /')} */`] : [];
 }
 
 function enumeration(declared: protobuf.Enum, prefix: string): string[] {
   const name = `${prefix}_${snakeCase(declared.name)}`;
   const values = Object.entries(declared.values).map(([value, number]) => `${name.toUpperCase()}_${value} = ${number}`);
-  return [...comment(declared.comment), `enum ${name} {`, ...values.map((value) => `    ${value},`), '};', ''];
+  return [...cComment(declared.comment), `enum ${name} {`, ...values.map((value) => `    ${value},`), '};', ''];
 }
 
 function structure(type: protobuf.Type, prefix: string, fileName: string): { declaration: string[]; table: string[] } {
@@ -83,7 +96,7 @@ function structure(type: protobuf.Type, prefix: string, fileName: string): { dec
   const list = `${name}_fields`;
   return {
     declaration: [
-      ...comment(type.comment),
+      ...cComment(type.comment),
       `struct ${name} {`,
       ...members,
       '};',
@@ -110,13 +123,16 @@ function describe(field: protobuf.Field, prefix: string, structureName: string):
 
   const place = (member: string): string => `offsetof(struct ${structureName}, ${member})`;
   const presence = hasPresence ? place(`has_${field.name}`) : isOptional ? 'PROTO_POINTER' : 'PROTO_ALWAYS';
+  const oneof =
+    rivalsOf(field).length === 0 ? 0 : 1 + (field.parent as protobuf.Type).oneofsArray.indexOf(field.partOf!);
+  const traits = `${oneof}, ${isUnpacked(field)}, ${field.type === 'string'}`;
   return {
     members: [
-      ...comment(field.comment, '    '),
+      ...cComment(field.comment, '    '),
       ...(hasPresence ? [`    bool has_${field.name};`] : []),
       `    ${declared}`,
     ],
-    row: `{${field.id}, PROTO_${kind}, ${String(field.repeated)}, ${place(name)}, ${presence}, ${table}}`,
+    row: `{${field.id}, PROTO_${kind}, ${String(field.repeated)}, ${place(name)}, ${presence}, ${table}, ${traits}}`,
   };
 }
 

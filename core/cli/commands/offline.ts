@@ -43,14 +43,14 @@ export const offlineFamily: CommandFamily = (program, { io, finish }) => {
     .action(async (file: string, options: ReplayOptions) => (await import('./replay.js')).replay(file, options, io));
   program
     .command('proto')
-    .summary('generate TypeScript codecs from .proto files')
+    .summary("generate a plugin's codecs and clients from .proto files")
     .description(
-      'Generates the TypeScript codecs for the messages of a plugin, and writes each beside its .proto file.',
+      'Writes FILE.ts beside each .proto file, with the codecs of its messages. For a service it adds the operations and a client.',
     )
     .argument('<file...>', 'messages.proto, for example')
     .option(
       '--c <path>',
-      'generate C structures and tables instead, in PATH.h and PATH.c, for the runtime in native/ais/src',
+      'generate the structures and the client in C instead, in PATH.h and PATH.c, for the runtime in native/ais/rpc',
     )
     .option(
       '-I, --proto-path <directory>',

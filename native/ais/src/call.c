@@ -308,6 +308,7 @@ void calls_take(struct session *session, uint32_t number, SaAisErrorT error, con
         if (reply == NULL) error = SA_AIS_ERR_NO_MEMORY;
         else if (!proto_read(type, body, length, &memory, reply)) error = SA_AIS_ERR_LIBRARY;
     }
+    call->body = (struct proto_bytes){body, length};
     call->ended(session, call, error, error == SA_AIS_OK ? reply : NULL);
     proto_free(&memory);
 }

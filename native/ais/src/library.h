@@ -141,6 +141,8 @@ struct library {
     size_t callbacks_size;
     /* The rest is optional. The list of notices ends with id 0. */
     const struct notice *notices;
+    /* With the lock: gets every notice undecoded, in place of `notices`. */
+    void (*event)(struct session *session, uint32_t id, struct proto_bytes body);
     /* The id of a periodic notice that has no callback, and supersedes its predecessors. */
     uint32_t renewal;
     /* Called before the session connects. */
@@ -254,7 +256,7 @@ bool session_is_selected(const struct session *session);
 
 /* ---- Callbacks: queued for Dispatch ---- */
 
-/* A pending request. Private to the runtime. */
+/* A pending request. Private to the runtime, except for `body`. */
 struct call {
     struct call *next;
     uint32_t number;
@@ -262,6 +264,8 @@ struct call {
     void (*ended)(struct session *session, struct call *call, SaAisErrorT error, const void *reply);
     /* Called when the session is finalized; NULL for a synchronous call. */
     void (*dropped)(struct session *session, struct call *call);
+    /* During `ended`: the undecoded reply, or the cause of an error as text. */
+    struct proto_bytes body;
 };
 
 /* The start of a service's callback structure. It is created by callback_create, and freed after it has run or been dropped. */

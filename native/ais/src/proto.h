@@ -6,6 +6,10 @@
 #include <stdint.h>
 #include <sys/uio.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /* In a decoded message `data` points into the input. It is NULL for an absent optional field. */
 struct proto_bytes {
     const void *data;
@@ -50,6 +54,11 @@ struct proto_field {
     uint16_t offset;
     uint16_t presence;
     const struct proto_type *type;
+    /* The same for all members of a oneof, and 0 for other fields. */
+    uint16_t oneof;
+    /* A list of numbers is written as one field for each. */
+    bool is_unpacked;
+    bool is_text;
 };
 
 struct proto_type {
@@ -115,3 +124,7 @@ static inline size_t proto_width(const struct proto_field *field) {
         return 8;
     }
 }
+
+#ifdef __cplusplus
+}
+#endif

@@ -5,8 +5,8 @@
 
 enum {
     BLOCK = 2048,
-    /* Maximum nesting of messages. */
-    MAX_DEPTH = 64
+    /* Maximum nesting of messages, as in protoc. */
+    MAX_DEPTH = 100
 };
 
 struct proto_block {
@@ -78,12 +78,27 @@ static bool get_block(struct reader *reader, struct reader *block) {
     return true;
 }
 
-static bool skip(struct reader *reader, unsigned wire) {
+static bool get_tag(struct reader *reader, uint64_t *tag) { return get_varint(reader, tag) && *tag >= 8 && *tag <= UINT32_MAX; }
+
+static bool skip(struct reader *reader, uint64_t tag);
+
+/* A group of proto2 ends with the next wire type. */
+static bool skip_group(struct reader *reader, uint64_t start) {
+    uint64_t tag;
+    bool is_valid = ++reader->depth <= MAX_DEPTH;
+    while (is_valid && (is_valid = get_tag(reader, &tag)) && tag != start + 1) is_valid = skip(reader, tag);
+    reader->depth--;
+    return is_valid;
+}
+
+static bool skip(struct reader *reader, uint64_t tag) {
+    unsigned wire = tag & 7;
     uint64_t ignored;
     struct reader block;
     if (wire == 0) return get_varint(reader, &ignored);
     if (wire == 1) return get_fixed(reader, 8, &ignored);
     if (wire == 2) return get_block(reader, &block);
+    if (wire == 3) return skip_group(reader, tag);
     return wire == 5 && get_fixed(reader, 4, &ignored);
 }
 
@@ -144,7 +159,8 @@ static bool get_field(struct reader *reader, const struct proto_field *field, un
     if (field->repeated) return get_repeated(reader, field, wire, value);
     if (field->presence < PROTO_POINTER) *(bool *)((char *)message + field->presence) = true;
     if (field->kind == PROTO_MESSAGE) {
-        void *nested = proto_alloc(reader->memory, field->type->size);
+        /* A second occurrence is merged into the first. */
+        void *nested = *(void **)value != NULL ? *(void **)value : proto_alloc(reader->memory, field->type->size);
         if (nested == NULL) return false;
         *(void **)value = nested;
         value = nested;
@@ -152,14 +168,23 @@ static bool get_field(struct reader *reader, const struct proto_field *field, un
     return get_value(reader, field, value);
 }
 
-/* `message` must be zeroed. */
+/* Of the members of a oneof, the last one counts. */
+static void clear_rivals(const struct proto_type *type, const struct proto_field *field, void *message) {
+    for (const struct proto_field *rival = type->fields; rival < type->fields + type->count; rival++) {
+        if (rival == field || rival->oneof != field->oneof) continue;
+        if (rival->presence < PROTO_POINTER) *(bool *)((char *)message + rival->presence) = false;
+        memset((char *)message + rival->offset, 0, rival->kind == PROTO_MESSAGE ? sizeof(void *) : proto_width(rival));
+    }
+}
+
+/* Merges the fields into `message`. */
 static bool get_message(struct reader *reader, const struct proto_type *type, void *message) {
     if (reader->depth > MAX_DEPTH) return false;
     /* Fields usually arrive in number order. */
     size_t next = 0;
     while (reader->at < reader->end) {
         uint64_t tag;
-        if (!get_varint(reader, &tag)) return false;
+        if (!get_tag(reader, &tag)) return false;
         unsigned wire = tag & 7;
         const struct proto_field *field = NULL;
         for (size_t i = 0; i < type->count && field == NULL; i++) {
@@ -170,7 +195,8 @@ static bool get_message(struct reader *reader, const struct proto_type *type, vo
                 next = (next + i) % type->count;
             }
         }
-        if (!(field == NULL ? skip(reader, wire) : get_field(reader, field, wire, message))) return false;
+        if (field != NULL && field->oneof != 0) clear_rivals(type, field, message);
+        if (!(field == NULL ? skip(reader, tag) : get_field(reader, field, wire, message))) return false;
     }
     return true;
 }

@@ -101,7 +101,7 @@ static void put_field(struct writer *writer, const struct proto_field *field, co
 static void put_list(struct writer *writer, const struct proto_field *field, const struct proto_list *list) {
     const char *items = list->items;
     size_t width = proto_width(field);
-    if (field->kind == PROTO_BYTES || field->kind == PROTO_MESSAGE) {
+    if (field->kind == PROTO_BYTES || field->kind == PROTO_MESSAGE || field->is_unpacked) {
         for (size_t i = 0; i < list->count; i++) put_field(writer, field, items + i * width);
     } else if (list->count > 0) {
         struct writer packed = {0};

@@ -82,6 +82,7 @@ void session_abandon(struct session *session) {
 
 /* Ignores an unknown or malformed notice. */
 static void take_notice(struct session *session, uint32_t id, const void *body, size_t length) {
+    if (session->library->event != NULL) session->library->event(session, id, (struct proto_bytes){body, length});
     for (const struct notice *notice = session->library->notices; notice != NULL && notice->id != 0; notice++) {
         if (notice->id != id) continue;
         max_align_t message[notice->type->size / sizeof(max_align_t) + 1];

@@ -27,7 +27,7 @@ int64_t wire_now(enum wire_clock clock);
 
 /*
  * Connects, for messages of up to `max_message` bytes. ERR_TRY_AGAIN: the daemon is not listening, or the node is not in a ring yet.
- * ERR_LIBRARY: this user may not connect. May also return ERR_NO_MEMORY, ERR_NO_RESOURCES or ERR_NOT_SUPPORTED.
+ * ERR_LIBRARY: this user may not connect, or errno has another cause. May also return ERR_NO_MEMORY, ERR_NO_RESOURCES or ERR_NOT_SUPPORTED.
  */
 SaAisErrorT wire_connect(const char *service, size_t max_message, struct wire **wire);
 

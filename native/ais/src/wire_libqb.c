@@ -127,6 +127,7 @@ SaAisErrorT wire_connect(const char *service, size_t max_message, struct wire **
     }
     if (error != 0) {
         free(wire);
+        errno = error;
         return refusal(error);
     }
     daemon_reached(daemon);
