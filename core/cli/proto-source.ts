@@ -21,7 +21,7 @@ export interface ProtoOptions {
   readonly directories?: readonly string[];
 }
 
-/** It is in packaging/schema. The parser needs no declaration of an option. */
+/** It is in packaging/proto. The parser needs no declaration of an option. */
 const OPTIONS_FILE = 'chorale.proto';
 
 type Declaration = protobuf.Type | protobuf.Enum;

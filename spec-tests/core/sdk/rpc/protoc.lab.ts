@@ -25,7 +25,7 @@ describe('generated codecs and protoc', function () {
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   it('both accept the options of a service', () => {
-    const paths = [join(ROOT, 'packaging/schema'), import.meta.dirname].map((path) => `-I${path}`);
+    const paths = [join(ROOT, 'packaging/proto'), import.meta.dirname].map((path) => `-I${path}`);
     expect(run('protoc', [...paths, 'tally.proto', '-o', 'tally.set'])).to.have.length(0);
     expect(readFileSync(join(folder, 'tally.set')).toString()).to.contain('Watch');
   });
