@@ -225,9 +225,10 @@ const noLookupByName = {
     const message = 'Declare this dependency with its typed token: see core/host/contract/engine-module.ts.';
     const report = (node) => context.report({ node, message });
     return {
-      'CallExpression[callee.property.name="capability"]': report,
+      'CallExpression[callee.property.name="capability"]:matches([typeArguments], [arguments.0.type="Literal"])':
+        report,
       'CallExpression[callee.property.name="service"]:matches([typeArguments], [optional=true])': report,
-      'CallExpression[callee.property.name="service"] > Literal': report,
+      'CallExpression[callee.property.name="service"] > Literal[value=/./]': report,
       // A token is declared once, as a constant.
       ':function CallExpression[callee.name="capability"] > Literal': report,
       'MemberExpression[computed=true]:matches([object.name="capabilities"], [object.property.name="capabilities"]) > Literal':
