@@ -31,6 +31,7 @@ export interface DaemonCommands {
   load: { readonly specifier: string };
   unload: { readonly service: string };
   /** With `specifier`, the plugin's file is reread first. */
+  offer: { readonly service: string; readonly specifier?: string };
   restart: { readonly service: string; readonly specifier?: string; readonly kept?: readonly string[] };
   /** The previous version is restored because the new one failed. */
   revert: { readonly service: string; readonly kept?: readonly string[] };

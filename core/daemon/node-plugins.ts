@@ -10,6 +10,7 @@ import { DEFINITION } from '../client/protocol/sessions.js';
 import type { RepairOptions, Upgrade } from '../host/contract/durability.js';
 import { inMemoryReplicaOf } from '../host/contract/in-memory-replica.js';
 import { attempt } from '../base/errors.js';
+import { codeNameOf } from '../host/loading/code-switch.js';
 import type { PluginImporter } from '../host/loading/import-plugin.js';
 import { locatePlugin } from '../host/loading/locate-plugin.js';
 import {
@@ -223,7 +224,14 @@ export class NodePlugins {
     if (plugin.service.name !== service) {
       throw new Error(`${place} has service ${plugin.service.name} now: unload ${service}, then load it`);
     }
-    const old = host.service(service)?.plugin;
+    const { plugin: old, code, running } = host.service(service) ?? {};
+    if (running === true && code?.engine !== undefined && !code.hasOldMember && keepsState !== false) {
+      if (codeNameOf({ plugin }).id !== code.running.id) return this.offer(place, plugin, recovery.recoversBy);
+      if (code.offer !== undefined) {
+        this.command('offer', { service }, () => host.codes.offer(service, undefined));
+        return `service ${service} keeps ${describePlugin(plugin)}, which it runs already`;
+      }
+    }
     host.rehearse([service], [{ ...host.requestOf(service), plugin }]);
     const kept = await this.statesToKeep(service, keepsState);
     await this.handOver(service);
@@ -251,6 +259,39 @@ export class NodePlugins {
         (await this.outcome(service, recovery)) +
         this.noteOn(service, kept),
     );
+  }
+
+  /** The members switch together when the last one has made the same offer. */
+  private async offer(place: string, plugin: Plugin, recoversBy: number): Promise<string> {
+    const { host } = this.daemon.node;
+    const { name: service } = plugin.service;
+    const request = { ...host.requestOf(service), plugin };
+    const { id } = codeNameOf(request);
+    host.codes.check(request);
+    this.command('offer', { service, specifier: place }, () => host.codes.offer(service, request));
+    const name = describePlugin(plugin);
+    const offeredBy = performance.now() + SERVING_MS;
+    for (; ; await delay(POLL_MS)) {
+      const hosted = host.service(service);
+      if (hosted?.code === undefined) throw new Error(`service ${service} was unloaded meanwhile`);
+      const { rejected, running, hasServed, verdict, predecessor } = hosted.code;
+      const old = describePlugin(hosted.plugin);
+      if (rejected?.id === id)
+        throw new Error(
+          `${name} of service ${service} failed in ${rejected.problem}. Correct it. ${old} is restored: it ` +
+            (await this.outcome(service, { recoversBy })),
+        );
+      const isSwitching = running.id === id || hosted.durability?.status.state === 'recovering';
+      const isLate = performance.now() > Math.max(offeredBy, isSwitching ? recoversBy : 0);
+      if (running.id === id && (hasServed || isLate || (hosted.failure !== undefined && !predecessor)))
+        return this.checked(
+          service,
+          `service ${service} restarted: ${name} ${await this.outcome(service, { recoversBy })}`,
+        );
+      if (running.id === id || (verdict?.waitingOffer !== id && !isLate)) continue;
+      const step = verdict?.waitingOffer === id ? verdict.conditions.at(-1)?.text : undefined;
+      return `${name} is ready on this node: ${step ?? `service ${service} switches to it when all members of a quorate ring have it`}`;
+    }
   }
 
   async skip(service: string, revision: number): Promise<string> {
@@ -338,7 +379,7 @@ export class NodePlugins {
       const other = this.plugins.find((one) => one.section === undefined && one.service === plugin.service);
       if (other !== undefined) gone.push(other);
     }
-    const rehearse = (more: ImportedServices = []): void =>
+    const rehearse = (more: ImportedServices = []): unknown =>
       host.rehearse(
         gone.map(({ service }) => service),
         [...added, ...more].map(({ request }) => request),
@@ -507,6 +548,8 @@ export class NodePlugins {
       if (service === undefined) return 'was unloaded meanwhile';
       const { failure, remedy, ready, durability } = service;
       if (failure !== undefined) return `failed in ${failure}${remedy === undefined ? '' : `; ${remedy}`}`;
+      const refusal = service.code?.verdict?.refusal;
+      if (refusal !== undefined) return `does not serve: ${refusal}`;
       const copies = inMemoryReplicaOf(service.engine)?.copies;
       if (ready && copies?.hasDiverged === true) return `has a warning: ${copies.conditions[0]!.text}`;
       const { state = 'serving', text, diverged, warnings } = durability?.status ?? {};

@@ -83,6 +83,24 @@ export const REPLICATION = defineConditions({
     text: 'service {name} has diverged, since {difference} after a merge; report it, and run: chorale plugin repair {name}',
     notes: 'The [manager](data/diverged-state.md#the-managers) goes on.',
   },
+  'plugin-code-differs': {
+    severity: 'critical',
+    text:
+      'service {name} runs {code}, and does not serve on {nodes}, where the files have {others}; install the same files on all ' +
+      'nodes, and run on each: chorale plugin restart {name} --fresh',
+    notes: 'Only [one code](plugins/common.md#upgrading-a-plugin) serves at a time.',
+  },
+  'plugin-code-missing': {
+    severity: 'warning',
+    text: 'service {name} does not serve on {nodes}, where its deployed code is not loaded; if this lasts, see: chorale service list',
+    notes:
+      'A node that starts or returns loads the [deployed code](plugins/common.md#upgrading-a-plugin) when it has quorum.',
+  },
+  'plugin-upgrade-unfinished': {
+    severity: 'warning',
+    text: 'service {name} runs {code} until all members have {next}; install that on {nodes}, and run there: chorale plugin restart {name} --fresh',
+    notes: 'All members [switch together](plugins/common.md#upgrading-a-plugin).',
+  },
   'quorum-not-required': {
     severity: 'info',
     text: 'service {name} would serve without quorum on {nodes}; remove "require_quorum: no" there, or finish the upgrade',

@@ -27,6 +27,8 @@ export interface KeptState<S> extends StateRank {
   readonly sequence: number;
   readonly history: History | undefined;
   readonly divergence?: Divergence | undefined;
+  /** In a switch to other code: it names the state that all members with the same one pass on. */
+  readonly lineage?: string | undefined;
 }
 
 /** The state goes through a snapshot, because its objects may refer to the old engine and its code. */

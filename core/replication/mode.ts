@@ -35,6 +35,8 @@ export interface ReplicationMode extends Pick<SyncParticipant, 'syncInit' | 'syn
   /** Sends the engine's last message. */
   stop(gone: Uint8Array): void;
   syncAbort?(): void;
+  /** See `PluginCode.offered`. */
+  offerChanged(): void;
   /** The service has an ordered operation with this id. */
   served?(operation: number): void;
   /** The handler of an ordered operation has returned this reply. */

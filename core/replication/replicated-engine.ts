@@ -75,6 +75,8 @@ const HOOKS = [
   'orderedRequestSuffix',
   'clientGone',
   'onQuorumLost',
+  'localSnapshot',
+  'loadLocal',
 ];
 
 interface OrderedHandler {
@@ -178,6 +180,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.messages = this.#mode.messages;
     const { schema } = identity;
     if (schema) this.answer(DESCRIBE.id, (owner, call) => this.#clients.reply({ owner, call }, DESCRIBE.reply, schema));
+    context.code?.attach({
+      offerChanged: () => mode.offerChanged(),
+      localSnapshot: () => synchronous(this.localSnapshot?.(), 'localSnapshot') ?? [],
+      loadLocal: (record) => synchronous(this.loadLocal?.(record), 'loadLocal'),
+    });
   }
 
   // Methods that a service implements
@@ -272,6 +279,12 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * the total order, so it must not change the state. Notices wait for quorum: tell a client with `end`.
    */
   protected onQuorumLost?(): Synchronous;
+
+  /** When the plugin switches to other code: the data outside the replicated state that this node's next engine needs. */
+  protected localSnapshot?(): Iterable<Uint8Array>;
+
+  /** Takes a record of the last engine's `localSnapshot`. This engine has not started yet, and has no state. */
+  protected loadLocal?(record: Uint8Array): Synchronous;
 
   /** @internal Without them every operation is a change, and no handle outlasts its node's state. */
   protected createRejoinRules?(): RejoinRules<S>;

@@ -46,13 +46,15 @@ export class StateTransfer<S> {
   private endedQuorate = false;
   /** After a rejoin, the engine holds its old state until the other one has arrived. This describes the old one meanwhile. */
   private setAside: Provenance | undefined;
+  /** No message has changed the state since `suspend`, so its lineage stays, whichever members come together. */
+  private isSuspended = false;
 
   constructor(
     private readonly context: PluginContext,
     private readonly engine: EnginePort<S>,
     private readonly source: Pick<
       MemoryMode<S>,
-      'sequence' | 'expiries' | 'isUntouched' | 'mayCatchUp' | 'resends' | 'quorum' | 'exceptions' | 'stored'
+      'sequence' | 'expiries' | 'isUntouched' | 'mayCatchUp' | 'resends' | 'quorum' | 'exceptions' | 'stored' | 'code'
     > & { readonly copies: Pick<CopyCheck<S>, 'divergence' | 'hello' | 'transferBegins'> },
   ) {}
 
@@ -80,6 +82,7 @@ export class StateTransfer<S> {
     if (lineage !== NO_STATE) lineage += this.source.exceptions?.lineageSuffix ?? '';
     const suffix = this.source.copies.transferBegins();
     if (lineage !== NO_STATE) lineage += suffix;
+    if (this.isSuspended) lineage = this.provenance.lineage;
     this.provenance = { ...this.provenance, lineage };
     // Read now, because the fence service may have merged its state by the time that the ring takes the hello.
     const victims = [...(this.context.cluster?.fencing?.()?.startupVictims ?? [])];
@@ -95,10 +98,40 @@ export class StateTransfer<S> {
     return { since, lastQuorate };
   }
 
-  /** No other member is known to share the engine's state: it is that of its predecessor, or the operator has chosen it. */
-  inherit({ since, lastQuorate }: StateRank): void {
-    this.provenance = { lineage: `${this.context.nodeId}/${this.engine.run}`, since, lastQuorate };
+  get hasState(): boolean {
+    return this.provenance.lineage !== NO_STATE;
+  }
+
+  /** The lineage, if the next engine can keep it. */
+  get suspendedLineage(): string | undefined {
+    return this.isSuspended && this.hasState ? this.provenance.lineage : undefined;
+  }
+
+  /**
+   * The state is that of the engine's predecessor, or the operator has chosen it. No other member is known to share it, unless it
+   * has a `suspendedLineage`.
+   */
+  inherit({ since, lastQuorate, lineage }: StateRank & { readonly lineage?: string | undefined }): void {
+    this.provenance = { lineage: lineage ?? `${this.context.nodeId}/${this.engine.run}`, since, lastQuorate };
+    this.isSuspended = lineage !== undefined;
     this.setAside = undefined;
+  }
+
+  /** Ends the transfer without a result. The engine must skip all messages until `activate`. */
+  suspend(): void {
+    const { lineage } = this.provenance;
+    // A member that misses the end of this ring's synchronization may have applied other messages.
+    if (!this.isSuspended && this.hasState)
+      this.provenance = { ...this.provenance, lineage: `${lineage}@${formatRingId(this.current!.ringId)}` };
+    this.isSuspended = true;
+    this.phase = { name: 'unsettled' };
+  }
+
+  /** The engine has discarded its state. */
+  forget(): void {
+    this.provenance = { lineage: NO_STATE };
+    this.setAside = undefined;
+    this.endedQuorate = false;
   }
 
   /** Ends the transfer. All members then have the same state, or fetch it, so they take the ring's id as their lineage. */
@@ -115,6 +148,7 @@ export class StateTransfer<S> {
       since: earliest(hellos.map(({ since }) => since)) ?? quorateFrom,
       lastQuorate: lastQuorateOf(hellos),
     };
+    this.isSuspended = false;
     this.phase = { name: 'active', unranked: { seq: ringId.seq, members } };
     return result;
   }
@@ -181,6 +215,7 @@ export class StateTransfer<S> {
       ...(this.source.exceptions && { reportsExceptions: true }),
       ...this.source.copies.hello,
       ...this.source.stored?.hello,
+      ...(this.source.code && { codeStanding: this.source.code.announce() }),
       catchesUp: true,
       fetches: true,
       ranksByAge: true,

@@ -51,7 +51,8 @@ async function deployed(file: string, node: DevelopmentNode): Promise<DevelopedS
   const first = (await bundler.next())!;
   if (first.fileUses.length > 0) throw new Error(first.fileUses.join('\n'));
   checkSize(first);
-  const { name } = await importBundle([first.code]);
+  const name = (await importBundle([first.code]))?.name;
+  if (name === undefined) throw new Error('its default export is not the unchanged result of defineService');
   const waiting = [first];
   const update = async (): Promise<void> => {
     const bundle = waiting.pop() ?? (await bundler.next());

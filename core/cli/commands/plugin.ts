@@ -42,7 +42,7 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
       .command('restart')
       .description('restart a service, which gets its state from the other nodes')
       .argument('<service>', 'service name')
-      .option('--fresh', 'reload the plugin from disk, to upgrade it')
+      .option('--fresh', 'read the plugin from disk again; the members switch to new code when all have it')
       .option('--keep-state', "go on with this node's state in memory, although another node has had a later one")
       .addOption(
         new Option('--discard-state', 'start empty if no other member serves the state').conflicts('keepState'),

@@ -17,7 +17,12 @@ export interface DeployedBundle {
   /** The time of its deployment, in milliseconds since 1970. */
   readonly timeMs: number;
   /** The definition without its functions, so that a node can load the service without running its code. */
-  readonly outline: { readonly name: string; readonly version: number };
+  readonly outline: {
+    readonly name: string;
+    readonly version: number;
+    /** Only for a plugin, whose `version` is 0. */
+    readonly pluginVersion?: string;
+  };
 }
 
 export type Change =
@@ -56,7 +61,8 @@ export interface ChangeResult {
 }
 
 export interface BundleView extends Pick<DeployedBundle, 'hash' | 'bytes' | 'timeMs'> {
-  readonly version: number;
+  /** A string for a plugin. */
+  readonly version: number | string;
 }
 
 export interface DeploymentView extends BundleView {
@@ -71,6 +77,10 @@ export interface MemberView {
   readonly state: 'serving' | 'starting' | 'failed';
   /** Why it does not serve. */
   readonly text?: string;
+}
+
+export function isPlugin({ outline }: DeployedBundle): boolean {
+  return outline.pluginVersion !== undefined;
 }
 
 export function describeBundle({ version, hash }: Pick<BundleView, 'version' | 'hash'>): string {

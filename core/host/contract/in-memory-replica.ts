@@ -39,6 +39,10 @@ export interface InMemoryReplica {
   readonly quorum?: { readonly isOpen?: boolean; acceptLoss?(): string | undefined };
   /** The state has something to keep. Missing up to the SDK of release 0.7.0. */
   readonly hasData?: boolean;
+  /** @internal The engine has a state that a member may need. */
+  readonly hasState?: boolean;
+  /** @internal Before a planned stop: passes the state to a member with other code, if no member with this one stays. */
+  handOver?(done: () => void): void;
   /** Called before the engine's `configurationChanged`, which waits for any work that this passes to `Turns.inOrder`. */
   configurationEnds(): void;
   /** These two get the messages and configurations of an isolated engine. */

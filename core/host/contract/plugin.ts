@@ -17,6 +17,7 @@ import { PluginError } from './errors.js';
 import type { Losses } from './losses.js';
 import type { NodeReferences } from './node-references.js';
 import type { MissedRings } from '../sync/missed-rings.js';
+import type { PluginCode } from './plugin-code.js';
 import type { PluginMachine } from './plugin-machine.js';
 import type { PluginMonitoring } from './plugin-monitoring.js';
 import { SERVICE_ID_LIMIT, type ServiceEngine } from './service-engine.js';
@@ -74,6 +75,8 @@ export interface PluginContext {
   readonly cluster?: ClusterView;
   /** The manifests that `chorale plugin restart --fresh` has replaced: the last of each version, the latest first. */
   readonly replaced?: readonly object[] | undefined;
+  /** @internal Only for a user's plugin. */
+  readonly code?: PluginCode | undefined;
   /** @internal The node's cmap, for an engine that also runs on a node without the capability `configuration`. */
   readonly configuration?: ConfigurationView | undefined;
   /** @internal The capability of that name, for a defined service, which also runs on a node without it. */

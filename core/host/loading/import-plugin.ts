@@ -4,6 +4,7 @@ import { PluginError } from '../contract/errors.js';
 import { messageOf } from '../../base/errors.js';
 import { SHARED_SERVICE_ID, USER_SERVICE_IDS_TEXT } from '../../base/service-table.js';
 import { DEFINITION } from '../../client/protocol/sessions.js';
+import { fingerprintOf } from './fingerprint.js';
 import { withoutMarks } from './fresh-url.js';
 import { importFresh, importOnce } from './import-module.js';
 import { locatePlugin, type PluginSearchPaths } from './locate-plugin.js';
@@ -28,7 +29,7 @@ export type PluginImporter = typeof importPlugin;
 /** Imports a plugin by the name given in the configuration or on the command line (see `locatePlugin`). Rejects with a PluginError. */
 export async function importPlugin(named: string, options: ImportOptions): Promise<Plugin> {
   const where = locatePlugin(named, options);
-  const origin = isAbsolute(where) ? new ModuleOrigin(where) : undefined;
+  const origin = isAbsolute(where) ? new ModuleOrigin(where, await fingerprintOf(where)) : undefined;
   const importFile = () => (options.fresh === true ? importFresh(where) : importOnce(pathToFileURL(where).href));
   let namespace: Record<string, unknown>;
   try {

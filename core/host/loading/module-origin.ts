@@ -14,7 +14,11 @@ export class ModuleOrigin implements Origin {
   /** The first error before there was an engine. */
   private early: Parameters<Origin['fail']> | undefined;
 
-  constructor(file: string) {
+  /** @param fingerprint see `fingerprintOf` */
+  constructor(
+    file: string,
+    readonly fingerprint = '',
+  ) {
     this.name = `plugin ${file}`;
     const paths = [...(attempt(() => ownFiles(file)) ?? [file])];
     // A stack names an ES module by its URL, and a CommonJS one by its path.

@@ -16,6 +16,7 @@ import type { HostedService } from '../hosted-service.js';
 import { inMemoryReplicaOf } from '../contract/in-memory-replica.js';
 import type { PluginStatus } from '../../client/protocol/node-status.js';
 import type { SyncEngine } from '../sync/sync-engine.js';
+import { CodeSwitches } from './code-switches.js';
 import { checkRingExtensions, loadOrder, provided } from './load-order.js';
 import { LocalWorkTable } from '../stopping/local-work.js';
 import { ModuleOrigin } from './module-origin.js';
@@ -44,6 +45,7 @@ export interface LoadGuard {
 
 /** A dry run discards its engines before they can report anything. */
 const NO_OWNER: InstanceOwner = {
+  codes: { refuseClients: () => undefined, switchLater: () => undefined },
   isolated: () => undefined,
   entrySkipped: () => undefined,
   synchronizeAgain: () => undefined,
@@ -61,6 +63,9 @@ const NO_OWNER: InstanceOwner = {
 export class PluginHost {
   /** @internal After `prepareStop`: a sentence for each state in memory that is lost because it could not be stored. */
   storeFailures: readonly string[] = [];
+  /** @internal */
+  readonly codes: CodeSwitches;
+  private readonly owner: InstanceOwner;
   private readonly guards: LoadGuard[] = [];
   private handleUncaught = (error: UncaughtError): void => this.failUncaught(error);
   private hasStoppedWorkloads = false;
@@ -85,6 +90,14 @@ export class PluginHost {
     private readonly lastMulticasts: StoppingNode['lastMulticasts'],
   ) {
     this.sync = new SharedPhase(sync);
+    this.codes = new CodeSwitches(this, hub, node.clock, log);
+    this.owner = {
+      codes: this.codes,
+      isolated: this.isolated,
+      entrySkipped: (service) => this.restartLater(service),
+      synchronizeAgain: this.announceChange,
+      localWork: () => this.localWork.of(this.services),
+    };
   }
 
   /** All services, in the order of starting. */
@@ -220,17 +233,19 @@ export class PluginHost {
 
   /**
    * A dry run of `exchange`: creates and discards the new engines and throws the same errors, so that a broken new version does not
-   * cost the old one its state. Engines that require a changing capability are skipped.
+   * cost the old one its state. Engines that require a changing capability are skipped. Returns the discarded services.
    */
-  rehearse(names: readonly string[], added: readonly LoadRequest[]): void {
+  rehearse(names: readonly string[], added: readonly LoadRequest[]): HostedService[] {
     const { gone, order } = this.plan(names, added);
     const changing = new Set(
       [...gone.map(({ request }) => request), ...order].flatMap(({ plugin }) => provided(plugin)),
     );
-    for (const request of order) {
-      if (request.plugin.requires?.some((name) => changing.has(name))) continue;
-      createInstance(dryRunOf(this.node), request, NO_OWNER).service.stop();
-    }
+    return order.flatMap((request) => {
+      if (request.plugin.requires?.some((name) => changing.has(name))) return [];
+      const { service } = createInstance(dryRunOf(this.node), request, NO_OWNER);
+      service.stop();
+      return service;
+    });
   }
 
   /** Starts the loaded services by priority. Throws a PluginError if one cannot start. */
@@ -438,6 +453,7 @@ export class PluginHost {
           : `service ${service.name} has failed in ${service.failure!}; see chorale status`,
       ),
     );
+    this.codes.failed(service);
     if (!service.synchronizes || !this.started) return;
     // Otherwise the other members would expect its hello, and send their whole state at every membership change.
     this.sync.remove(service);
@@ -447,13 +463,6 @@ export class PluginHost {
   private readonly announceChange = (): void => {
     this.hasUnannouncedChange = true;
     if (!this.defersReform) this.reformNeeded();
-  };
-
-  private readonly owner: InstanceOwner = {
-    isolated: this.isolated,
-    entrySkipped: (service) => this.restartLater(service),
-    synchronizeAgain: this.announceChange,
-    localWork: () => this.localWork.of(this.services),
   };
 
   /** Services cannot be exchanged while a message is delivered. */

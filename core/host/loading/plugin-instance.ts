@@ -18,6 +18,7 @@ import {
   type CapabilityUser,
 } from '../contract/capabilities.js';
 import { ClockScope } from './clock-scope.js';
+import { CodeSwitch, type CodeOwner } from './code-switch.js';
 import { subsystemKey } from '../../base/subsystems.js';
 import type { Timer } from '../../base/clock.js';
 import { IDLE_DISK } from '../../base/service-disk.js';
@@ -62,6 +63,8 @@ export interface LoadRequest {
   readonly before?: Plugin;
   /** @internal The deployment service manages the plugin. */
   readonly isDeployed?: true;
+  /** @internal The hash and the revision of a deployed plugin. */
+  readonly code?: { readonly id: string; readonly revision: number };
   /** See `PluginContext.replaced`. */
   readonly replaced?: readonly Plugin[];
 }
@@ -85,6 +88,7 @@ export interface PluginEnvironment extends ServiceHostDependencies {
 
 /** @internal The plugin host, as its instances see it. */
 export interface InstanceOwner extends ServiceEvents {
+  readonly codes: CodeOwner;
   synchronizeAgain(): void;
   localWork(): readonly ServiceWork[];
 }
@@ -143,6 +147,7 @@ export function createInstance(node: PluginEnvironment, request: LoadRequest, ow
     const ofNode = <T>(token: ServiceIdentifier<T>) => createCapability(capabilities, token, user);
     const disk = ofNode(DISK);
     const authority = node.authority.viewFor(user);
+    const code = gate.runsPluginHandlers ? new CodeSwitch(request, store, owner.codes) : undefined;
     const context: PluginContext = {
       nodeId: identity.nodeId,
       clock,
@@ -161,6 +166,7 @@ export function createInstance(node: PluginEnvironment, request: LoadRequest, ow
       authority,
       cluster: clusterOf(node, user, isThirdParty ? authority : undefined),
       replaced: request.replaced,
+      code,
       configuration: ofNode(tokens.Configuration),
       serviceEnvironment: ofNode(serviceEnvironmentToken()),
       exposure: ofNode(EXPOSURE),
@@ -187,6 +193,7 @@ export function createInstance(node: PluginEnvironment, request: LoadRequest, ow
     checkEngine(plugin, engine, request.serviceVersion);
     const logFunctions = gate.log?.owner.functions;
     const service = new HostedService(plugin, engine, identity.nodeId, release, log, watch, owner, inbox, logFunctions);
+    if (code !== undefined) service.useCode(code);
     gate.connect(service);
     // A capability may be created only now.
     const provided = watched(watch, name, 'create', () => capabilitiesOf(container, plugin, engine));

@@ -48,6 +48,6 @@ export function keepingStates(host: PluginHost, names: readonly string[], restar
 }
 
 /** Chorale's own low-level engines rebuild their states. Of a user's, the host knows only that it has synchronized one. */
-function mayHaveState({ id, hasSynchronized, durability }: HostedService): boolean {
+export function mayHaveState({ id, hasSynchronized, durability }: HostedService): boolean {
   return isThirdPartyId(id) && hasSynchronized && durability === undefined;
 }

@@ -1,3 +1,4 @@
+import type { DurableCode } from '../code/durable-code.js';
 import { TieVote, dependsOn, isUnsucceeded } from './authority.js';
 import { foreignState, type Availability } from './availability.js';
 import type { Divergence } from './divergence.js';
@@ -20,6 +21,7 @@ interface ReportSources<S> {
   readonly founding: Founding;
   readonly handover: Handover;
   readonly divergence: Divergence<S>;
+  readonly code: DurableCode<S> | undefined;
 }
 
 /** Writes this node's report for each election, and knows whether the last one still holds. */
@@ -91,6 +93,7 @@ export class Candidacy<S> {
       ...(this.copy.charter && { charter: this.copy.charter }),
       ...(dispute && { dispute }),
       ...(sightings && { sightings }),
+      ...(this.sources.code && { code: this.sources.code.announce() }),
       knowsCharters: true,
       round: this.sources.rounds.current!,
       member: {

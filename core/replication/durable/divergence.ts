@@ -15,6 +15,7 @@ import type { DurableService } from './service.js';
 import { StagedSnapshot } from './snapshots.js';
 import { COMPARISON, EPOCH_BYTES, Fn, NOWHERE, PAIR_BYTES, STOPPED_RUN, doubleAt, pair, type Report } from './wire.js';
 
+const FOREIGN = recovering('other code has written the log of this node, so it takes the state of another member');
 const COMPARING = recovering('the members are comparing their states');
 
 export interface DivergenceListener {
@@ -61,6 +62,7 @@ export class Divergence<S> {
   get refusal(): Availability | undefined {
     const { stopped } = this.copy;
     const { nodeId } = this.context;
+    if (this.copy.machine.isForeign && stopped === undefined) return FOREIGN;
     if (this.repairing !== undefined) return unavailable('conflict', `the state of node ${nodeId} is being repaired`);
     if (stopped !== undefined) return unavailable('conflict', this.remedies.refusal(stopped, this.remedies.take()));
     const { dispute } = this;
@@ -115,7 +117,9 @@ export class Divergence<S> {
 
   /** Call it periodically while the epoch serves. */
   proceed(): void {
-    if (this.takesPart) this.comparisons?.requestIfDue();
+    if (this.plan?.start.isClosing === true) return;
+    if (this.copy.machine.isForeign && this.repairing === undefined) this.replaceForeign();
+    else if (this.takesPart) this.comparisons?.requestIfDue();
     else if (this.repairing !== undefined && this.transfer === undefined) this.fetch();
   }
 
@@ -155,7 +159,8 @@ export class Divergence<S> {
     const part = Part.decode(message.subarray(PAIR_BYTES));
     staged.loadPart(part);
     if (!part.last) return;
-    if (staged.header!.stopped !== undefined) return this.giveUp(`node ${sender} has diverged too`);
+    if (staged.header!.stopped !== undefined || staged.header!.isForeign)
+      return this.giveUp(`node ${sender} has diverged too`);
     // No entry is applied twice. This node applies none meanwhile, so the source overtakes it.
     if (part.snapshot!.index < machine.applied) return this.fetch();
     // The snapshot has overtaken the leader's entries.
@@ -176,7 +181,22 @@ export class Divergence<S> {
   }
 
   private get takesPart(): boolean {
-    return this.copy.stopped === undefined && this.repairing === undefined;
+    return this.copy.stopped === undefined && this.repairing === undefined && !this.copy.machine.isForeign;
+  }
+
+  /** If no member has the right state, that of the member with the adopted log counts. The reports show who has it. */
+  private replaceForeign(): void {
+    const { members } = this.plan!.start;
+    const { nodeId } = this.context;
+    const from = this.others.find(({ run }) => run !== STOPPED_RUN)?.node;
+    if (from !== undefined) {
+      this.repairing = { from, done: () => undefined };
+      return this.fetch();
+    }
+    const hasReported = members.every(({ run }) => run === STOPPED_RUN);
+    if (!hasReported || this.plan!.source !== nodeId || this.copy.stopped !== undefined) return;
+    this.accept(() => undefined);
+    this.listener.changed();
   }
 
   private get others(): Plan['start']['members'] {
@@ -221,6 +241,7 @@ export class Divergence<S> {
   }
 
   private accept(done: (error?: string) => void): void {
+    this.copy.machine.acceptForeign();
     this.context.log.log(
       'notice',
       `Service ${this.service.name} is repaired at revision ${this.copy.machine.revision}`,

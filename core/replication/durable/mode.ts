@@ -191,6 +191,10 @@ export class DurableMode<S> implements ReplicationMode {
     this.lastDropped = refusal;
   }
 
+  offerChanged(): void {
+    this.replica.phases.offerChanged();
+  }
+
   served(operation: number): void {
     this.operations.own.operations.push(operation);
   }

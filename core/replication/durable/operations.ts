@@ -26,6 +26,8 @@ export interface AgreedOperations {
   readonly own: { operations: number[]; calls: number[] };
   /** The reason for which the operation may not be logged, if there is one. */
   refusal(kind: 'operations' | 'calls', id: number): string | undefined;
+  /** The members and absent listed nodes that lack one of this node's operations, ascending. */
+  nodesWithout(kind: 'operations' | 'calls', id: number): number[];
   /** Whether that node has this change or command, and this one does not. */
   isOnlyOn(node: number, call: number): boolean;
 }
@@ -44,11 +46,12 @@ export class Operations implements AgreedOperations {
     this.own = { version: '', generation, operations: [], calls: [], marksTime: true, keepsOrder: true };
   }
 
-  epochBegan(nodes: readonly Member[]): void {
+  /** @param areAlike the epoch names a plugin's code, so a node with other code will not apply its entries to a state that serves */
+  epochBegan(nodes: readonly Member[], areAlike = false): void {
     const hasAll = ({ operations, calls }: Code): boolean =>
       this.own.operations.every((id) => operations.includes(id)) && this.own.calls.every((id) => calls.includes(id));
     this.nodes = nodes;
-    this.others = nodes.filter(({ code }) => code !== undefined && !hasAll(code));
+    this.others = areAlike ? [] : nodes.filter(({ code }) => code !== undefined && !hasAll(code));
   }
 
   isOnlyOn(node: number, call: number): boolean {
@@ -71,11 +74,14 @@ export class Operations implements AgreedOperations {
     return this.others.length > 0 && this.own[kind].includes(id) ? this.explain(kind, id) : undefined;
   }
 
+  nodesWithout(kind: 'operations' | 'calls', id: number): number[] {
+    return this.others.flatMap(({ node, code }) => (code![kind].includes(id) ? [] : node)).sort((a, b) => a - b);
+  }
+
   private explain(kind: 'operations' | 'calls', id: number): string | undefined {
-    const lacking = this.others.filter(({ code }) => !code![kind].includes(id));
+    const lacking = this.nodesWithout(kind, id);
     if (lacking.length === 0) return undefined;
-    const nodes = nodeList(lacking.map(({ node }) => node).sort((a, b) => a - b));
-    return `operation ${id} of service ${this.service} is missing on ${nodes}: upgrade the plugin there`;
+    return `operation ${id} of service ${this.service} is missing on ${nodeList(lacking)}: upgrade the plugin there`;
   }
 }
 

@@ -80,6 +80,11 @@ export class Proposals {
     this.flush();
   }
 
+  /** Takes the place of `open` in an epoch that gets no changes. */
+  unsent(): void {
+    this.sent = 0;
+  }
+
   /** The members may have changed since an operation was admitted. */
   private refuseUnsupported(): void {
     const causeOf = ({ kind, entry }: Proposal): string | undefined =>

@@ -65,6 +65,7 @@ export class ReplayCheck<S> {
 
   private get mayStore(): boolean {
     const { stopped, metadata, damage, log } = this.copy;
+    if (this.copy.machine.isForeign) return false;
     return (stopped ?? metadata.dispute ?? damage ?? this.doubt) === undefined && log.health.state === 'ok';
   }
 

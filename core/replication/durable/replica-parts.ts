@@ -5,6 +5,7 @@ import { Outbox } from '../../host/contract/outbox.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import type { LogLimits } from '../storage/durable-log.js';
+import { DurableCode } from '../code/durable-code.js';
 import { Candidacy } from './candidacy.js';
 import { CatchUpProgress } from './catch-up-progress.js';
 import { Departures } from './departures.js';
@@ -47,6 +48,8 @@ export interface ReplicaParts<S> {
   readonly candidacy: Candidacy<S>;
   readonly verdicts: Verdicts;
   readonly epochLease: EpochLease;
+  /** Only for a user's plugin. */
+  readonly code: DurableCode<S> | undefined;
 
   // The clients' requests.
   readonly requests: Requests;
@@ -105,7 +108,8 @@ export function createParts<S>(
     requestRound: () => phases.requestRound(),
   });
   const founding: Founding = new Founding(copy, rounds, () => candidacy.reported && phases.requestRound());
-  const candidacy = new Candidacy(copy, epochLease, { rounds, founding, handover, divergence });
+  const code = context.code && new DurableCode(context.code, copy, () => phases.updateAvailability());
+  const candidacy = new Candidacy(copy, epochLease, { rounds, founding, handover, divergence, code });
   const departures = new ReplicaDepartures(context, new Departures(service.name), {
     rounds,
     handover,
@@ -133,6 +137,7 @@ export function createParts<S>(
     candidacy,
     verdicts,
     epochLease,
+    code,
     requests,
     reading,
     handover,

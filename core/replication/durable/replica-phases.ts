@@ -138,6 +138,11 @@ export class ReplicaPhases<S> implements PhaseControl<S> {
     if (this.parts.candidacy.isOutdated(this.epoch !== undefined)) this.requestRound();
   }
 
+  offerChanged(): void {
+    this.parts.code!.offerChanged();
+    this.requestRound();
+  }
+
   requestRound(): void {
     const { rounds, outbox } = this.parts;
     if (this.hasRequestedRound || rounds.current === undefined) return;
@@ -203,21 +208,24 @@ export class ReplicaPhases<S> implements PhaseControl<S> {
   /** The transition from `electing` to `joining` or `excluded`. The reports are ordered messages, so all members reach the same outcome. */
   private decide(): void {
     const { parts } = this;
-    const { context, service, rounds, candidacy, verdicts } = parts;
+    const { context, service, rounds, candidacy, verdicts, code } = parts;
     this.entryCopies?.close();
     this.entryCopies = undefined;
-    const reports = takeReports(parts);
-    const outcome = elect(service.name, rounds.ringMembers, reports);
+    const all = takeReports(parts);
+    const reports = code?.choose(all) ?? all;
+    const elected = reports.length > 0 ? elect(service.name, rounds.ringMembers, reports) : code!.exclusion;
+    const outcome = code?.complete(elected) ?? elected;
+    const takesPart = reports.some(({ member }) => member.node === context.nodeId);
     const plan = 'epoch' in outcome ? outcome : undefined;
     const before = verdicts.onClients;
     const hadNoVerdict = (verdicts.onLease ?? SERVING) === SERVING;
-    verdicts.withoutDisks = beginLeaseWithoutDisks(parts, reports, plan !== undefined);
-    this.isReportedAsUsed = reports.some(
+    verdicts.withoutDisks = takesPart ? beginLeaseWithoutDisks(parts, reports, plan !== undefined) : undefined;
+    this.isReportedAsUsed = all.some(
       (one) => one.used || isDamaged(one) || (plan === undefined && one.awaited.length > 0),
     );
-    candidacy.settleResignation(plan, reports);
+    candidacy.settleResignation(plan, all);
     if (plan !== undefined && isMemberOf(plan, context.nodeId)) this.join(plan, reports);
-    else verdicts.onClients = exclusionOf(parts, outcome, reports);
+    else verdicts.onClients = takesPart ? exclusionOf(parts, outcome, reports) : code!.exclusion;
     // Quorum may have been lost since this node's report.
     if (!context.quorum.quorate) verdicts.loseQuorum();
     if (this.phase.name === 'electing') this.phase = { name: 'excluded', observed: plan && new ObservedEpoch(plan) };
@@ -232,7 +240,7 @@ export class ReplicaPhases<S> implements PhaseControl<S> {
     if (verdict !== undefined && verdict.text !== before?.text && needsOperator(verdict, this.isReportedAsUsed))
       context.log.log('warning', `Service ${service.name} is unavailable on node ${context.nodeId}: ${verdict.text}`);
     if (verdict !== undefined && candidacy.reported!.acceptsLoss) candidacy.endAcceptance(verdict.text);
-    parts.founding.decided(reports, plan !== undefined);
+    parts.founding.decided(all, plan !== undefined);
     this.updateAvailability();
   }
 
@@ -258,10 +266,17 @@ export class ReplicaPhases<S> implements PhaseControl<S> {
   }
 
   private serve(epoch: Epoch<S>): void {
-    const { requests, epochLease, rounds, copy, candidacy } = this.parts;
+    const { requests, epochLease, rounds, copy, candidacy, code, divergence } = this.parts;
     const { proposals, reads, probes } = requests;
     this.phase = { name: 'serving', epoch };
     epochLease.committed(epoch.plan, rounds.ringMembers);
+    // In both cases another epoch follows, and the requests wait for that.
+    if (epoch.plan.start.isClosing === true || copy.machine.isForeign) {
+      proposals.unsent();
+      divergence.proceed();
+      return code!.epochServes(epoch.plan);
+    }
+    code?.epochServes(epoch.plan);
     proposals.open(epoch.plan.epoch, epoch.direct?.forwarder);
     reads.open(
       (barrier) => epoch.sendBarrier(barrier),
@@ -285,7 +300,12 @@ export class ReplicaPhases<S> implements PhaseControl<S> {
     // After a repair, clients can own something only from the next epoch on.
     const isRejoining = availability === SERVING && candidacy.reported!.hasDiverged;
     const refusal = availability.state === 'unavailable' ? undefined : divergence.refusal;
-    requests.update(refusal ?? (isRejoining ? ELECTING : availability), epoch?.canCommit ?? true, copy.isLoading);
+    const ofCode = availability.state === 'unavailable' ? undefined : this.parts.code?.availability;
+    requests.update(
+      ofCode ?? refusal ?? (isRejoining ? ELECTING : availability),
+      epoch?.canCommit ?? true,
+      copy.isLoading,
+    );
     reading.run();
     if (handover.isPending) departures.handOver(verdicts.onClients ?? availability, this.epoch, this.isServing);
     cluster.leaseChanged?.();

@@ -98,6 +98,10 @@ export class StateMachine<S> implements CurrentEntry {
   /** Callers that need the state at the end of that entry. */
   private readonly afterEntry: (() => void)[] = [];
   private entry: Uint8Array = new Uint8Array(0);
+  /** The id of a plugin's code. */
+  private readonly code: string | undefined;
+  /** Creates the error of the first entry that has thrown in a foreign state. */
+  private foreignFailure: (() => Error) | undefined;
   private readonly turns: Turns;
   private readonly task: TurnTask;
   private readonly pause: Timer;
@@ -106,7 +110,7 @@ export class StateMachine<S> implements CurrentEntry {
     private readonly service: DurableService<S>,
     private readonly log: DurableLog,
     private readonly nodeId: number,
-    context: Pick<PluginContext, 'clock' | 'turns'>,
+    context: Pick<PluginContext, 'clock' | 'turns' | 'code'>,
     private readonly listener: StateMachineListener & {
       mayCompact(): boolean;
       pauseMs(): number;
@@ -115,6 +119,7 @@ export class StateMachine<S> implements CurrentEntry {
     },
   ) {
     const turns = (this.turns = turnsOf(context));
+    this.code = context.code?.running.id;
     this.unfinished = new StepSequence((steps) => turns.advance(steps));
     this.task = turns.task(() => this.step());
     this.pause = context.clock.timer(() => this.task.run());
@@ -167,6 +172,17 @@ export class StateMachine<S> implements CurrentEntry {
   /** An earlier release would replay the stored log to another state. */
   get needsThisRelease(): boolean {
     return this.unsavedReordering > 0;
+  }
+
+  /** See `SnapshotHeader.isForeign`. */
+  get isForeign(): boolean {
+    return this.header.isForeign === true;
+  }
+
+  /** A foreign state counts as the right one. Throws if an entry has failed in it. */
+  acceptForeign(): void {
+    if (this.foreignFailure !== undefined) throw this.foreignFailure();
+    delete this.header.isForeign;
   }
 
   /** The hash of all replies so far. */
@@ -244,11 +260,12 @@ export class StateMachine<S> implements CurrentEntry {
     this.copying = undefined;
     const { stopped, ...rest } = header!;
     this.header = rest;
+    this.foreignFailure = undefined;
     this.stopped ??= stopped;
     this.start = header!.start && checkedStart(header!.start);
     this.applied = this.committed = index;
     this.replaced = true;
-    if (this.start !== undefined) this.service.operations.epochBegan(this.nodes);
+    if (this.start !== undefined) this.service.operations.epochBegan(this.nodes, this.start.code !== undefined);
     this.service.expiries.install(header!.time, deadlines, this.start?.members.map(({ node }) => node) ?? []);
     this.reportPosition(() => this.service.replace(state, this.start));
     for (const done of waiting) this.capture(done);
@@ -338,7 +355,10 @@ export class StateMachine<S> implements CurrentEntry {
         else this.apply(entry);
       } catch (thrown) {
         rethrowViolation(thrown);
-        if (!failures.isDiscarding) throw failures.fail(entry, this.position, this.revision, thrown);
+        const failure = [entry, this.position, this.revision, thrown] as const;
+        // Other code need not know the entry, and a snapshot will usually replace this state.
+        if (this.isForeign && !failures.isDiscarding) this.foreignFailure ??= () => failures.fail(...failure);
+        else if (!failures.isDiscarding) throw failures.fail(...failure);
       }
       if (isResumed || this.applied === breakpoint?.index || this.turns.shouldYield()) break;
     }
@@ -388,6 +408,7 @@ export class StateMachine<S> implements CurrentEntry {
   private apply(entry: Uint8Array): void {
     const kind = u32At(entry, EntryField.KIND) as EntryKind;
     if (kind === EntryKind.START) return this.begin(startOf(entry));
+    this.noteCode();
     this.causal?.applying(this.position);
     const node = u32At(entry, EntryField.NODE);
     if (node === this.nodeId && u32At(entry, EntryField.RUN) === this.service.run)
@@ -402,8 +423,7 @@ export class StateMachine<S> implements CurrentEntry {
     header.absent = absentNodes(start, this.nodes);
     if (start.first && this.start !== undefined) header.origin = this.origin;
     this.start = start;
-    this.service.operations.epochBegan(this.nodes);
-    this.replaced = false;
+    this.service.operations.epochBegan(this.nodes, start.code !== undefined);
     header.revisionOffset = Math.max(header.revisionOffset, start.minRevision - this.applied);
     header.generation = Math.max(header.generation, start.generation);
     header.epochs = [...header.epochs, this.position].slice(-MAX_EPOCHS);
@@ -412,7 +432,16 @@ export class StateMachine<S> implements CurrentEntry {
       start.members.map(({ node }) => node),
     );
     this.agreeOnOrder(start);
+    // The members of a closing epoch run different code.
+    if (start.isClosing === true) return;
+    this.noteCode();
+    this.replaced = false;
     this.service.begin(start, this.revision, replaced);
+  }
+
+  private noteCode(): void {
+    const code = this.start?.code;
+    if (code !== this.code && code !== undefined && this.code !== undefined) this.header.isForeign = true;
   }
 
   /**

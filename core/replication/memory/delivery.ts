@@ -1,8 +1,10 @@
 import { u32At } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import { Guarantee } from '../../base/ring.js';
+import { SWITCHING } from '../code/choice.js';
 import { Fn, OPERATION_BYTES, OperationField, operationOf } from '../engine-wire.js';
 import { Chunk, Gone, type Expired } from '../messages.proto.js';
+import { ownerId } from '../owner.js';
 import type { MemoryParts } from './parts.js';
 import type { Synchronization } from './synchronization.js';
 
@@ -14,9 +16,11 @@ export class Delivery<S> {
   ) {}
 
   onOperation(message: Uint8Array, sender: number): void {
-    const { engine, context } = this.parts;
+    const { engine, context, code } = this.parts;
     const { catchUp } = this.sync;
     if (message.length < OPERATION_BYTES) throw new MalformedMessage('an operation without its header');
+    if (code?.skips(sender) === true) return;
+    if (code?.isEnding === true) return this.refuse(message, sender);
     const guarantee = engine.guaranteeOf(operationOf(message));
     if (guarantee === undefined) throw new MalformedMessage(`there is no operation ${operationOf(message)}`);
     if (catchUp.frozen || this.sync.join?.isJoining(sender) === true) {
@@ -51,18 +55,19 @@ export class Delivery<S> {
   }
 
   /** An expiry is announced again until it has been handled. */
-  onExpired(expired: Expired): void {
-    const { copies, engine } = this.parts;
-    if (this.sync.catchUp.frozen) return;
+  onExpired(expired: Expired, sender: number): void {
+    const { copies, engine, code } = this.parts;
+    if (code?.skips(sender) === true || this.sync.catchUp.frozen) return;
     copies.changed();
     this.inOrder(() => engine.onExpired(expired, ++this.parts.sequence), expired.key.length);
   }
 
   onChunk(message: Uint8Array, sender: number): void {
-    const { exceptions, copies, stored, context, quorum } = this.parts;
+    const { exceptions, copies, stored, context, quorum, code } = this.parts;
     const chunk = Chunk.decode(message);
+    if (chunk.offersCode !== undefined) return code?.onNotice(sender);
     if (chunk.threw !== undefined || chunk.applied !== undefined)
-      return this.inOrder(() => exceptions?.receive(chunk, sender));
+      return code?.skips(sender) === true ? undefined : this.inOrder(() => exceptions?.receive(chunk, sender));
     if ((chunk.comparison ?? chunk.choice) !== undefined) return this.inOrder(() => copies.receive(chunk, sender));
     if (chunk.retired !== undefined) return stored?.retired(sender, chunk.retired);
     if (chunk.confirmation !== undefined) {
@@ -70,6 +75,12 @@ export class Delivery<S> {
       return;
     }
     this.sync.onChunk(chunk, message.length, sender);
+  }
+
+  /** All members skip this operation, and its sender's next engine will not repeat it. */
+  private refuse(message: Uint8Array, sender: number): void {
+    const owner = ownerId(sender, u32At(message, OperationField.RUN), u32At(message, OperationField.CONNECTION));
+    this.parts.engine.clients.refuse({ owner, call: u32At(message, OperationField.CALL) }, 'ERR_TRY_AGAIN', SWITCHING);
   }
 
   /** Separate, because V8 would allocate the closure's context for every operation. */

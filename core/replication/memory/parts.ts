@@ -1,6 +1,7 @@
 import type { Guarantee } from '../../base/ring.js';
 import type { Turns } from '../../base/turns.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
+import type { MemoryCode } from '../code/memory-code.js';
 import type { CopyCheck } from '../comparison/copy-check.js';
 import type { Expiries } from '../expiries.js';
 import type { HandlerExceptions } from '../handler-exceptions.js';
@@ -28,6 +29,7 @@ export interface MemoryParts<S> {
   readonly quorum?: ServiceQuorum;
   readonly stored?: StoredState<S>;
   readonly exceptions?: HandlerExceptions;
+  readonly code?: MemoryCode;
   sequence: number;
   touched: boolean;
   atLeast(guarantee: Guarantee): Guarantee;

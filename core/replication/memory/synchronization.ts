@@ -77,8 +77,9 @@ export class Synchronization<S> {
   }
 
   begin(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
-    const { exceptions, quorum, stored, transfer } = this.parts;
+    const { exceptions, quorum, stored, transfer, code } = this.parts;
     this.backlog.finish();
+    if (code?.ringBegins() === true) this.discardState();
     this.join = undefined;
     this.stopped.clear();
     this.isSynchronizing = true;
@@ -89,8 +90,11 @@ export class Synchronization<S> {
   }
 
   endTurn(): void {
-    const { context, engine } = this.parts;
+    const { context, engine, code } = this.parts;
     const transfer = this.parts.transfer.current!;
+    const choice = transfer.hellos.codeChoice;
+    code?.choose(choice);
+    if (choice !== undefined && choice.switching.length > 0) return this.suspend();
     if (transfer.endTurn() === 'finished') return this.activate();
     this.catchUpLog = new TransferLog(context, engine.name, '; its requests wait until that is done');
     this.holders.lineages = transfer.hellos.nodesByLineage;
@@ -135,7 +139,7 @@ export class Synchronization<S> {
   }
 
   whenRoom(listener: () => void): void {
-    if (this.backlog.isActive) this.parked.push(listener);
+    if (this.backlog.isActive || this.parts.code?.role === 'standby') this.parked.push(listener);
     else this.parts.context.ring.whenRoom(listener);
   }
 
@@ -144,7 +148,13 @@ export class Synchronization<S> {
     this.parked.push(listener);
   }
 
-  private unpark(): void {
+  resumeWithoutQuorum(): void {
+    const { withoutQuorum } = this.parts.engine.clients;
+    for (const listener of withoutQuorum.values()) this.whenRoom(listener);
+    withoutQuorum.clear();
+  }
+
+  unpark(): void {
     for (const listener of this.parked.splice(0)) this.whenRoom(listener);
   }
 
@@ -153,8 +163,49 @@ export class Synchronization<S> {
     yield* steps;
   }
 
+  /** Leaves the state as it was before this ring's transfer, and skips all messages until the next activation. */
+  private suspend(): void {
+    const { engine, transfer, code } = this.parts;
+    const { clients } = engine;
+    transfer.suspend();
+    this.isSynchronizing = false;
+    this.catchUp.begin();
+    // The clients of a node that stands by are disconnected, and must not find their calls applied much later.
+    if (code!.role === 'standby') this.catchUp.discard(({ fn }) => fn === Fn.OPERATION);
+    if (!code!.isEnding) return;
+    // This ring does not confirm a reply that has waited for quorum. A refusal needs no quorum.
+    clients.end(clients.unanswered, 'the nodes are switching to other code, so the outcome of a call is unknown');
+    if (!clients.hasHeldEvents) clients.release();
+    this.resumeWithoutQuorum();
+    this.unpark();
+  }
+
+  /** The others go on with the result of this transfer. This node records their ring, so that later rings wait for them. */
+  private standBy(): void {
+    const { context, engine, transfer, quorum, code } = this.parts;
+    const result = transfer.current!.result();
+    this.suspend();
+    this.holders.clear();
+    engine.assign({ participants: new Map() });
+    code!.standBy(result.participants, result.rejoined?.nodes.includes(context.nodeId) === true);
+    quorum?.transferEnded(result);
+  }
+
+  private discardState(): void {
+    const { engine, expiries, earlier, transfer, quorum } = this.parts;
+    engine.assign({ state: engine.stage() });
+    expiries.clear();
+    earlier.activated();
+    this.parts.touched = false;
+    transfer.forget();
+    quorum?.forget();
+    this.catchUp.discard(() => true);
+  }
+
   private activate(): void {
-    const { context, stale, copies, stored, quorum, mayCatchUp, engine, turns } = this.parts;
+    const { context, stale, copies, stored, quorum, mayCatchUp, engine, turns, code } = this.parts;
+    code?.transferEnded();
+    if (code?.role === 'standby') return this.standBy();
     const result = this.conclude();
     const { join } = result;
     const { nodeId } = context;
@@ -217,7 +268,7 @@ export class Synchronization<S> {
     if (stored?.isOnDisk !== true) this.holders.logLostStates(context, engine.name, arrived);
     this.holders.clear();
     const silent = [...engine.participants().keys()].filter(
-      (node) => result.members.includes(node) && !result.participants.has(node),
+      (node) => result.members.includes(node) && !result.hellos.has(node),
     );
     if (silent.length > 0) {
       context.log.log(
@@ -232,10 +283,10 @@ export class Synchronization<S> {
   }
 
   /** A bug in `snapshot` isolates each holder in turn. They keep the state, so this node must not serve an empty one meanwhile. */
-  private refuseEmptyStart({ branches, members, participants }: TransferResult<S>): void {
+  private refuseEmptyStart({ branches, members, hellos }: TransferResult<S>): void {
     const { exceptions, laterHolders } = this.parts;
     if (exceptions === undefined || branches.length > 0) return;
-    const failed = laterHolders.last.filter((node) => members.includes(node) && !participants.has(node));
+    const failed = laterHolders.last.filter((node) => members.includes(node) && !hellos.has(node));
     if (failed.length > 0) throw new Error(`${nodeList(failed)} had the state, and failed while it sent it`);
   }
 
@@ -276,5 +327,7 @@ export class Synchronization<S> {
     copies.adopted(this.parts.touched, replaced && !merged);
     // The activation may go on in steps, and its replies need quorum too.
     if (quorum !== undefined) turns.inOrder(oneStep(() => quorum.activated(result)));
+    const { code } = this.parts;
+    if (code !== undefined) turns.inOrder(oneStep(() => code.served(ringId.seq)));
   }
 }

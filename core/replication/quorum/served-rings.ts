@@ -49,7 +49,7 @@ export function lostRingOf(
   const served = order.latest([lastServed(hellos), stored]);
   const hasState =
     order.compare(witnessed, served) <= 0 ||
-    all.some(({ run }) => witnessed.runs.includes(run)) ||
+    all.some(({ run, codeStanding }) => witnessed.runs.includes(run) && codeStanding?.hasLostState !== true) ||
     order.isLast(served);
   const mayHaveMissedRing = !hasWitnesses(hellos, members, rules?.votes ?? new Map());
   const forgotten = rules === undefined ? [] : partnersOfNewDisks(witnessed, hellos, members, rules);

@@ -153,6 +153,13 @@ export class ServiceQuorum {
     if (isFromMemory) this.inheritedSurvivors = (history as Partial<History>).survivors ?? history.participants;
   }
 
+  /** The engine has discarded its state. */
+  forget(): void {
+    this.versions.replace([], new Map(), 0);
+    this.activatedSeq = 0;
+    this.served = undefined;
+  }
+
   /** Precedes the hello. @param transitional the members that come from the same ring as this engine */
   ringBegins(transitional: readonly number[]): void {
     this.survivors = this.inheritedSurvivors ?? this.survivors.filter((node) => transitional.includes(node));

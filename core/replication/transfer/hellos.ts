@@ -1,4 +1,5 @@
 import { latestRing, type QuorateRing } from '../branch-order.js';
+import { CodeChoice } from '../code/choice.js';
 import type { Hello } from '../messages.proto.js';
 import type { JoinRoles, Participant } from './result.js';
 
@@ -18,12 +19,25 @@ export class Hellos {
   }
 
   get participants(): Map<number, Participant> {
-    return new Map(this.ascending.map(([node, { run, announcement }]) => [node, { run, announcement }]));
+    const { serving } = this;
+    const members = this.ascending.filter(([node]) => serving.has(node));
+    return new Map(members.map(([node, { run, announcement }]) => [node, { run, announcement }]));
   }
 
   /** The newest generation of the service's rules that all senders know. */
   get generation(): number {
-    return Math.min(...this.all.map(({ generation }) => generation));
+    const serving = [...this.serving].map((node) => this.byNode.get(node)!);
+    return Math.min(...(serving.length > 0 ? serving : this.all).map(({ generation }) => generation));
+  }
+
+  get codeChoice(): CodeChoice | undefined {
+    return CodeChoice.of(Array.from(this.byNode, ([node, { codeStanding }]) => [node, codeStanding]));
+  }
+
+  /** The senders that do not stand by. */
+  get serving(): Set<number> {
+    const { codeChoice } = this;
+    return new Set([...this.byNode.keys()].filter((node) => codeChoice?.has(node) !== false));
   }
 
   get nodesByLineage(): Map<string, number[]> {
@@ -33,10 +47,12 @@ export class Hellos {
   }
 
   /** The donor's clients wait while it copies its state, so the holder with the fewest clients is chosen. */
-  get joinRoles(): JoinRoles {
-    const holders = this.ascending.filter(([, { lineage }]) => lineage !== NO_STATE);
+  get joinRoles(): JoinRoles | undefined {
+    const { serving } = this;
+    const holders = this.ascending.filter(([node, { lineage }]) => lineage !== NO_STATE && serving.has(node));
     const [donor] = holders.sort(([, one], [, other]) => one.clients - other.clients)[0]!;
-    return { donor, joiners: this.membersOf(NO_STATE).map(([node]) => node) };
+    const joiners = this.membersOf(NO_STATE).flatMap(([node]) => (serving.has(node) ? node : []));
+    return joiners.length > 0 ? { donor, joiners } : undefined;
   }
 
   lineageOf(node: number): string {

@@ -4,6 +4,7 @@ import { keepingStates } from '../../host/loading/restart-state.js';
 import type { LoggerOf } from '../../base/logger.js';
 import { withAddress } from '../../daemon/config/host-names.js';
 import type { ClusterConfig, ServiceConfig } from '../../daemon/config/model.js';
+import type { Deployments } from '../../features/coordination/daemon/deployment/deployments.js';
 import { deploymentPart } from '../../features/coordination/daemon/deployment/part.js';
 import { importContained } from '../../features/coordination/daemon/threads/import.js';
 import type { Plugin } from '../../host/contract/plugin.js';
@@ -56,6 +57,7 @@ export class ReplayedDaemon {
   private readonly keys: KeyIds;
   private daemon!: Composition;
   private configured: ImportedServices = [];
+  private deployments: Deployments | undefined;
   private progress: ReloadProgress | undefined;
   /** Pending `readNext` callbacks. */
   private readonly readers: Parameters<NonNullable<CfgActions['readNext']>>[0][] = [];
@@ -131,6 +133,11 @@ export class ReplayedDaemon {
       const { host } = this.replay.node;
       keepingStates(host, kept, () => host.restart(service, plugin));
     },
+    offer: async ({ service, specifier }) => {
+      const plugin = specifier === undefined ? undefined : await this.import(specifier);
+      const { host } = this.replay.node;
+      host.codes.offer(service, plugin && { ...host.requestOf(service), plugin });
+    },
     accessChanged: (changes) => changeAccess(this.daemon, changes),
     nextRead: ({ config, problem, losses }) => this.readers.shift()?.(config, problem, losses),
     reloadHere: () => cfgOf(this.daemon)!.reloadHere(() => undefined),
@@ -179,9 +186,17 @@ export class ReplayedDaemon {
     },
     cancelDrain: ({ id }) => this.drains.get(id)?.(),
     resume: ({ nodeId }) => maintenanceOf(this.replay.node.host)!.resume(nodeId, () => undefined),
-    deployment: async (command) => (await this.daemon.get(deploymentPart).deployments()).perform(command),
+    deployment: async (command) =>
+      (this.deployments = await this.daemon.get(deploymentPart).deployments()).perform(command),
     backup: () => void currentIndices(this.replay.node.host).catch(() => undefined),
-    outside: (event) => this.daemon.get(portsPart).ports.dispatch(event),
+    outside: (event) => {
+      const dispatch = (): void => this.daemon.get(portsPart).ports.dispatch(event);
+      const imports = this.deployments?.replayedImports.splice(0) ?? [];
+      if (imports.length === 0) return dispatch();
+      this.refusePlugins([{ name: 'of a deployed plugin' }]);
+      // The recording says whether an import has failed.
+      return Promise.allSettled(imports.map((load) => load())).then(dispatch);
+    },
   };
 
   /** Imports a plugin that was loaded at run time; rejects with a RecordingError. */

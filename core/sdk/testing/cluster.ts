@@ -10,12 +10,14 @@ import type { ConfiguredCluster, ConfiguredClusterOptions } from './configured/t
 import { SimConnections } from './connections.js';
 import { CopyChecks } from './copies/checks.js';
 import { simulatedAddress, withCoreServices } from './core-services.js';
+import { SimulatedDeployments } from './deployments.js';
 import { minLatencyMs, VirtualNetwork, type Latencies } from './network.js';
 import type { NodeObserver } from './observer.js';
 import { SimulatedProgram } from './program.js';
 import { Random } from './random.js';
 import { Scheduler } from './scheduler.js';
 import { ServiceChecks } from './service-checks.js';
+import { ServiceCodes } from './service-code.js';
 import { SimulatedEnvironment, type ServiceEnvironmentOptions } from './service-environment.js';
 import { withHandlerFaults, type HandlerFaults } from './service-threads.js';
 import type { SimDisk } from './sim-disk.js';
@@ -33,6 +35,8 @@ export interface SimulatedClusterOptions extends ServiceEnvironmentOptions {
   readonly plugins: (nodeId: number) => readonly Plugin[];
   /** The nodes always run the core services. `true` has no effect, and `false` is refused. */
   readonly coreServices?: boolean;
+  /** The nodes accept `deploy` and `rollback`, as daemons with `system.manage_config` do. Default: false. */
+  readonly deployments?: boolean;
   /** Whether a run ends when a handler of a defined service is not deterministic, or its replicas differ. Default: true. */
   readonly checkServices?: boolean;
   /** Makes the handlers of defined services slow, or ends their threads. Without it they take no time. */
@@ -93,6 +97,8 @@ export class SimulatedCluster {
   /** @internal */
   protected readonly connections: SimConnections;
   private readonly lines: string[] = [];
+  readonly #deployments: SimulatedDeployments | undefined;
+  readonly #codes: ServiceCodes;
   readonly #onLine: SimulatedClusterOptions['log'];
   private cut: NetworkFault | undefined;
   private loss: NetworkFault | undefined;
@@ -115,6 +121,12 @@ export class SimulatedCluster {
       );
     this.streams = new VirtualStreams(this.scheduler, options.latencyMs);
     this.#onLine = options.log;
+    this.#codes = new ServiceCodes(options.nodes);
+    if (options.deployments === true)
+      this.#deployments = new SimulatedDeployments(
+        this,
+        (engine) => options.checkServices !== false && this.serviceChecks.watch(engine),
+      );
     this.hasCapabilities = options.capabilities !== undefined;
     this.programs = new Random(options.seed ?? 1, 'programs');
     const { latencyMs = 0.2, parameters = INIT_PARAMETERS } = options;
@@ -123,7 +135,7 @@ export class SimulatedCluster {
     const pluginsOf = (nodeId: number): readonly Plugin[] => {
       const given = (options.plugins?.(nodeId) ?? []).map((plugin) => withHandlerFaults(plugin, options.handlerFaults));
       const own = options.checkServices === false ? given : given.map((plugin) => this.serviceChecks.watched(plugin));
-      return this.allPlugins(own, nodeId);
+      return this.allPlugins(this.#deployments ? [...own, this.#deployments.pluginOf(nodeId)] : own, nodeId);
     };
     const random = new Random(options.seed ?? 1, 'cluster');
     const distancesMs = options.nodes.map((from) => options.nodes.map((to) => options.distanceMs?.(from, to) ?? 0));
@@ -209,6 +221,24 @@ export class SimulatedCluster {
   crash(nodeId: number): void {
     this.simulated(nodeId).crash();
     this.connections.nodeEnded(nodeId);
+  }
+
+  /** Runs `chorale service deploy` on a node, for a file, a plugin or a defined service. Pass the result to `settled`. */
+  async deploy(nodeId: number, service: string | URL | Plugin): Promise<void> {
+    const deployments = this.#deploymentsOrThrow();
+    return deployments.deploy(nodeId, await this.outsideTime(this.#codes.of(service)));
+  }
+
+  /** The same for `chorale service rollback`. */
+  async rollback(nodeId: number, service: string): Promise<void> {
+    return this.#deploymentsOrThrow().rollback(nodeId, service);
+  }
+
+  #deploymentsOrThrow(): SimulatedDeployments {
+    if (this.#deployments !== undefined) return this.#deployments;
+    throw new Error(
+      'create the cluster with "deployments: true", or with a configuration use the commands of its daemons',
+    );
   }
 
   /** Stops a node's daemon as SIGSTOP does. Its programs keep running, and get no answer. */

@@ -6,6 +6,7 @@ import { deploymentPlugin } from '../../features/coordination/deployment/plugin.
 import { DEPLOYMENT_ENGINE } from '../../features/coordination/deployment/token.js';
 import { engineModule } from '../../host/contract/engine-module.js';
 import type { Plugin, PluginContext } from '../../host/contract/plugin.js';
+import type { Change } from '../../client/protocol/deployment.js';
 import { DEFINITION } from '../../client/protocol/sessions.js';
 import { DEPLOYMENT_STORE } from '../../host/contract/roles.js';
 import type { SimulatedCluster } from './cluster.js';
@@ -54,10 +55,21 @@ export class SimulatedDeployments {
   deploy(nodeId: number, code: ServiceCode): Promise<void> {
     const { hash } = code;
     this.codes.set(hash, code);
-    const outline = outlineOf(code.byNode.get(nodeId)!);
+    const plugin = code.plugins?.get(nodeId);
+    const outline = plugin
+      ? { name: plugin.service.name, version: 0, pluginVersion: plugin.version }
+      : outlineOf(code.byNode.get(nodeId)!);
     const id = (this.lastId += ID_STEP);
     const bundle = { id, hash, bytes: hash.length, timeMs: 0, outline };
-    const change = { kind: 'deploy', release: bundle, chunks: [new TextEncoder().encode(hash)] } as const;
+    return this.submit(nodeId, id, { kind: 'deploy', release: bundle, chunks: [new TextEncoder().encode(hash)] });
+  }
+
+  /** The same for `chorale service rollback`. */
+  rollback(nodeId: number, service: string): Promise<void> {
+    return this.submit(nodeId, (this.lastId += ID_STEP), { kind: 'rollback', service });
+  }
+
+  private submit(nodeId: number, id: number, change: Change): Promise<void> {
     return new Promise((resolve, reject) => {
       const { coordinator } = this.cluster.node(nodeId).host.engine(DEPLOYMENT_ENGINE)!;
       this.running.set(nodeId, reject);
@@ -69,6 +81,7 @@ export class SimulatedDeployments {
   private effectsOf({ nodeId, clock }: PluginContext): DeploymentActions {
     return {
       codeOf: ({ hash }) => ({ ...this.codes.get(hash)!.byNode.get(nodeId)!, source: hash }),
+      pluginOf: ({ hash }) => this.codes.get(hash)!.plugins!.get(nodeId)!,
       tryImport: (_bundle, _chunks, done) => clock.timer(() => done()).start(IMPORT_MS),
       deleteState: (_service, done) => clock.timer(() => done('a workload cannot remove a service')).start(0),
     };

@@ -43,6 +43,9 @@ export class FaultRun<T> {
   private readonly random: Random;
   private readonly faults: string[] = [];
   private readonly deployed = new Map<ServiceCode, Promise<void>>();
+  private readonly rolledBack = new Map<ServiceCode, Promise<void>>();
+  /** The deployed codes, in order. */
+  private readonly history: ServiceCode[] = [];
   private lastDeployment: Promise<unknown> = Promise.resolve();
   /** The faults of the present series so far. */
   private position = 0;
@@ -89,9 +92,13 @@ export class FaultRun<T> {
       );
       await simulated.settled(Promise.all(nodes.flatMap((node) => this.startIdlePrograms(node))));
       for (const code of initial) await simulated.settled(this.deployments.deploy(nodes[0]!, code));
+      this.history.push(...initial);
       const work = Promise.all(clients.map((client, at) => workload(client, tools[at]!)));
       const results = await this.finish(work, 'the workloads', clients);
-      await this.finish(Promise.allSettled(this.deployed.values()), 'the deployments');
+      await this.finish(
+        Promise.allSettled([...this.deployed.values(), ...this.rolledBack.values()]),
+        'the deployments',
+      );
       for (const node of nodes) simulated.crash(node);
       simulated.start();
       await simulated.formed(...nodes);
@@ -181,8 +188,20 @@ export class FaultRun<T> {
           const deployment = this.lastDeployment.then(() => this.deploy(code, wait));
           this.lastDeployment = deployment.catch(() => undefined);
           this.deployed.set(code, deployment);
+          this.history.push(code);
         }
         return this.deployed.get(code);
+      },
+      rollback: async (service) => {
+        const [previous, last] = this.history.filter((code) => nameOf(code) === service).slice(-2);
+        if (last === undefined) throw new Error(`service ${service} has no previous deployment`);
+        // A second rollback would undo the first, so the command cannot be repeated after a fault. This one can.
+        if (!this.rolledBack.has(last)) {
+          const rollback = this.lastDeployment.then(() => this.deploy(previous!, wait));
+          this.lastDeployment = rollback.catch(() => undefined);
+          this.rolledBack.set(last, rollback);
+        }
+        return this.rolledBack.get(last);
       },
     };
   }
@@ -219,4 +238,9 @@ export class FaultRun<T> {
     end();
     this.calmSince = simulated.now;
   }
+}
+
+function nameOf({ plugins, byNode }: ServiceCode): string | undefined {
+  const [[plugin], [definition]] = [[...(plugins?.values() ?? [])], [...byNode.values()]];
+  return plugin?.service.name ?? definition?.name;
 }

@@ -14,10 +14,12 @@ export interface WorkloadTools {
   /** Waits in virtual time, which does not count towards `timeoutMs`. */
   sleep(ms: number): Promise<void>;
   /**
-   * Deploys a file or a result of `defineService` under faults, and resolves when it serves. Rejects if the cluster refuses it, or
+   * Deploys a file, a plugin or a defined service under faults, and resolves when it serves. Rejects if the cluster refuses it, or
    * its migration fails. All calls for the same code share one deployment, so every workload may make the call.
    */
   deploy(service: string | URL | Plugin): Promise<void>;
+  /** Returns to the code before the service's last deployment, in the same way. All calls share one rollback of that deployment. */
+  rollback(service: string): Promise<void>;
 }
 
 export interface FaultRunOptions<T> extends ServiceEnvironmentOptions {

@@ -8,7 +8,7 @@ export const mutations: readonly Mutation[] = [
     property: 'join: no call',
     seed: 1,
     file: 'core/replication/transfer/ring-transfer.ts',
-    find: 'this.stages.size === 1 && this.hellos.all.every(allows)',
+    find: 'hasOneState && this.hellos.all.every(allows)',
     replace: 'false && allows',
   },
   {

@@ -61,6 +61,7 @@ function viewOf(service: HostedService): PluginView {
       workloads,
     } = (service.running && !service.isReplaying && synchronous(monitoring?.status?.(service.engine))) || {};
     const durable = durableSection(service);
+    const ofCode = service.running ? (service.code?.conditions ?? []) : [];
     const all = Object.entries({ ...durable.fields, ...fields });
     if (all.length > MAX_LINES) all.splice(MAX_LINES, Infinity, ['...', `${all.length - MAX_LINES} more`]);
     return {
@@ -68,7 +69,9 @@ function viewOf(service: HostedService): PluginView {
       fields: all.map(([name, value]) => ({ name: line(name), value: line(value) })),
       outages: outageConditions(workloads ?? []).map(shown),
       conditions: bySeverity([
-        ...(durable.conditions ?? []),
+        ...ofCode,
+        // A durable service that stands by gives the same reason.
+        ...(durable.conditions ?? []).filter(({ text }) => !ofCode.some((one) => text.endsWith(one.text))),
         ...(copiesOf(service)?.conditions ?? []),
         ...quorumConditionsOf(service),
         ...reported(conditions, warnings),

@@ -5,6 +5,7 @@ import { compileFunction } from 'node:vm';
 import type * as Esbuild from 'esbuild';
 import { attempt, messageOf } from '../../../base/errors.js';
 import { failed } from '../../../client/command/context.js';
+import { REQUIRE } from '../../../platform/bundle-file.js';
 import { findEsbuild } from '../../../platform/esbuild.js';
 import { MAX_BUNDLE_BYTES } from '../../../client/protocol/deployment.js';
 
@@ -18,8 +19,6 @@ export interface Bundle {
   readonly fileUses: readonly string[];
 }
 
-/** CommonJS code needs it. A global cannot collide with the code's names, and Chorale's own build would replace the usual form of the URL. */
-export const REQUIRE = `globalThis.require ??= process.getBuiltinModule('module').createRequire(import.meta['url']);`;
 const MAX_MESSAGES = 10;
 const OWN_PLACE = /\bimport\.meta\.(?:url|dirname|filename|resolve)\b|(?<![\w$.'"])__(?:dirname|filename)\b/;
 /** Code that tests for the name first, as undici does, is prepared for a bundle. */

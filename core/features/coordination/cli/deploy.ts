@@ -32,18 +32,18 @@ export function addDeployment(service: Command, context: CommandContext): void {
   withJson(service.command('deploy'))
     .summary('bundle a service, and run it on all nodes')
     .description(
-      'Bundles a JavaScript or TypeScript service with its dependencies, stores it in the cluster, and returns when it serves on all ' +
+      'Bundles a JavaScript or TypeScript service or plugin with its dependencies, stores it in the cluster, and returns when it serves on all ' +
         'members. It replaces the code of a service with that name, which keeps its state. Every member tries the bundle first, and one ' +
         `that does not load changes nothing. All but a single JavaScript file without dependencies needs the package esbuild. ${RIGHTS}`,
     )
-    .argument('<file>', 'a module whose default export is the result of defineService')
+    .argument('<file>', 'a module whose default export is the result of defineService or definePlugin')
     .action(async (file: string, options: JsonOption) => {
       await deploy(context, await bundleService(file), options);
     });
   withJson(service.command('rollback'))
     .summary('return to the previous code of a deployed service')
     .description(
-      'Exchanges the current and the previous code of a deployed service. The state stays, so this is refused once it has been migrated ' +
+      'Exchanges the current and the previous code of a deployed service. The state stays, so this is refused once a defined service has been migrated ' +
         `to a higher version. ${RIGHTS}`,
     )
     .argument('<service>', 'the name of the service')

@@ -20,7 +20,7 @@ export function addList(service: Command, { io, daemon }: CommandContext): void 
   withJson(service.command('list'))
     .summary('list the defined services')
     .description(
-      'Lists the deployed services, with their code and their state on each member, and the defined services that this node has ' +
+      'Lists the deployed services and plugins, with their code and their state on each member, and the defined services that this node has ' +
         'loaded from files.',
     )
     .action(async (options: JsonOption) => {

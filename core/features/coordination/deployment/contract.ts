@@ -1,4 +1,5 @@
 import { capability } from '../../../host/contract/tokens.js';
+import type { Plugin } from '../../../host/contract/plugin.js';
 import type { PluginHost } from '../../../host/loading/plugin-host.js';
 import type { MemberView, DeployedBundle } from '../../../client/protocol/deployment.js';
 import type { Code } from '../defined/thread.js';
@@ -8,10 +9,12 @@ export const DEPLOYMENT_ACTIONS = capability<DeploymentActions>('deploymentEffec
 
 /** The deployment service's use of the machine. No `done` is called from within a method. */
 export interface DeploymentActions {
-  /** Imports the bundle once, and ends that thread. */
+  /** Imports a defined service in a thread that ends, and a plugin for good. */
   tryImport(bundle: DeployedBundle, chunks: readonly Uint8Array[], done: (problem?: string) => void): void;
   /** It imports nothing before a handler has to run. */
   codeOf(bundle: DeployedBundle, chunks: readonly Uint8Array[]): Code;
+  /** Only after `tryImport` has passed. */
+  pluginOf(bundle: DeployedBundle): Plugin;
   /** Durably deletes the files of a service that is not loaded. */
   deleteState(service: string, done: (problem?: string) => void): void;
 }

@@ -1,10 +1,12 @@
 import { nodeList } from '../../../base/node-list.js';
 import {
   describeBundle,
+  isPlugin,
   type Change,
   type ChangeResult,
   type DeployedBundle,
 } from '../../../client/protocol/deployment.js';
+import { DeployedService } from './deployed-service.js';
 import type { DeploymentEngine } from './engine.js';
 import { Operations } from './operations.js';
 import { notDeployed, viewOf } from './state.js';
@@ -67,7 +69,8 @@ export class Coordinator {
     if (job === undefined) return;
     job.step = 'trying';
     if (refusal !== undefined) this.fail(job, refusal);
-    else if (job.change.kind === 'deploy') this.engine.imports.passed(id, job.change.release);
+    else if (job.change.kind === 'deploy' && !isPlugin(job.change.release))
+      this.engine.imports.passed(id, job.change.release);
   }
 
   committed(id: number, revision: number, refusal: string | undefined): void {
@@ -76,6 +79,12 @@ export class Coordinator {
     job.step = refusal === undefined ? 'switching' : 'queued';
     job.revision = revision;
     if (refusal !== undefined) this.fail(job, refusal);
+  }
+
+  reverted(revision: number, cause: string): void {
+    for (const job of this.jobs.values())
+      if (job.step === 'switching' && job.revision === revision)
+        this.end(job, new Error(`the earlier code of service ${job.service} goes on serving, because ${cause}`));
   }
 
   proceed(): void {
@@ -105,6 +114,8 @@ export class Coordinator {
     if (exposure !== undefined) return this.fail(job, `${exposure}. Then run "chorale reload"`);
     const bundle = change.kind === 'deploy' ? change.release : before!.previous;
     if (bundle === undefined) return this.fail(job, `service ${service} has no previous deployment`);
+    const obstacle = isPlugin(bundle) ? engine.obstacleToPlugins : undefined;
+    if (obstacle !== undefined) return this.fail(job, obstacle);
     const isSame = change.kind === 'deploy' && before?.current.hash === bundle.hash;
     if (isSame && engine.members.every((node) => engine.reportOf(node, service)?.state === 'serving')) {
       job.notes.push('This code was deployed already.');
@@ -114,7 +125,7 @@ export class Coordinator {
     if (serves === undefined) return;
     // After a failed migration the previous code still serves, and is the one to return to.
     const keepsPrevious = change.kind === 'deploy' && (isSame || !serves);
-    const { mayFound } = engine;
+    const mayFound = engine.mayFound && !isPlugin(bundle);
     job.step = 'proposing';
     engine.order(Operations.propose, { id, release: bundle, base: before?.revision ?? 0, keepsPrevious, mayFound });
   }
@@ -124,7 +135,8 @@ export class Coordinator {
     const { loader, context } = this.engine;
     const deployed = loader.service(job.service);
     if (deployed?.serves !== undefined) return deployed.serves;
-    const obstacle = loader.refusalOf(job.service) ?? deployed?.obstacle;
+    const obstacle =
+      loader.refusalOf(job.service) ?? (deployed instanceof DeployedService ? deployed.obstacle : undefined);
     job.progress.waiting = `the last deployment to take effect: ${deployed?.report?.text ?? 'it is being loaded'}`;
     if (this.hasLasted(job, obstacle !== undefined))
       this.fail(job, `the state of service ${job.service} is unknown on node ${context.nodeId}: ${obstacle!}`);
@@ -164,7 +176,8 @@ export class Coordinator {
     if (trying.length > 0) return void (progress.waiting = `${nodeList(trying)} to try the bundle`);
     // Members that run a file restart the service, and its timers would lose the time since its last entry.
     const hosted = engine.node.host().service(job.service);
-    if (hosted?.ready) hosted.runCallback('a deployment', () => hosted.durability!.barrier(() => undefined));
+    if (hosted?.ready && !isPlugin(proposal.release))
+      hosted.runCallback('a deployment', () => hosted.durability!.barrier(() => undefined));
     job.step = 'committing';
     engine.order(Operations.commit, { id });
   }

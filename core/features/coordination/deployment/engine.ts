@@ -1,4 +1,5 @@
 import type { Timer } from '../../../base/clock.js';
+import { nodeList } from '../../../base/node-list.js';
 import type { Configuration } from '../../../base/ring.js';
 import { DEPLOYMENTS_SERVICE_ID } from '../../../base/service-table.js';
 import type { DepartureAnswer } from '../../../host/contract/departure.js';
@@ -86,6 +87,10 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
     this.apply(Operations.founded, ({ service, history, isNew }) => {
       if (this.state.services.has(service)) this.state.charters.founded(service, history, isNew);
     });
+    this.apply(Operations.revert, ({ service, revision: failed, problem }, { node, revision }) => {
+      coordinator.reverted(failed, `it has failed on node ${node} in ${problem}`);
+      this.state.revert(service, failed, revision);
+    });
     this.serveVolatile(Operations.report, (report, _to, node) => {
       this.reports.set(node, report);
       this.wake();
@@ -122,6 +127,13 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
   /** All listed nodes knew charters when they were last seen. */
   get mayFound(): boolean {
     return this[DURABLE]!.operations.refusal('operations', Operations.founded.id) === undefined;
+  }
+
+  /** Why no plugin can be deployed: a listed node had release 0.7.0 when it was last seen. */
+  get obstacleToPlugins(): string | undefined {
+    const nodes = this[DURABLE]!.operations.nodesWithout('operations', Operations.revert.id);
+    if (nodes.length === 0) return undefined;
+    return `Chorale on ${nodeList(nodes)} is too old to run a deployed plugin: upgrade it there`;
   }
 
   get members(): readonly number[] {

@@ -1,4 +1,4 @@
-import type { DeployedBundle } from '../../../client/protocol/deployment.js';
+import { isPlugin, type DeployedBundle } from '../../../client/protocol/deployment.js';
 import type { DeploymentActions, Report } from './contract.js';
 import type { DeploymentEngine } from './engine.js';
 import { bundlesOf } from './state.js';
@@ -54,14 +54,17 @@ export class Imports {
     const proposal = proposals.find(({ id, release: bundle }) => !this.proposals.has(id) && current.isStored(bundle));
     if (proposal !== undefined) {
       return this.attempt(proposal.release, (problem) => {
-        if (problem === undefined) this.passed(proposal.id, proposal.release);
-        else this.proposals.set(proposal.id, `its bundle does not load: ${problem}`);
+        if (problem !== undefined) return void this.proposals.set(proposal.id, `its bundle does not load: ${problem}`);
+        this.passed(proposal.id, proposal.release);
+        if (isPlugin(proposal.release)) this.proposals.set(proposal.id, loader.tryPlugin(proposal.release));
       });
     }
     const isDue = (one: DeployedBundle): boolean =>
       this.problemOf(one) !== undefined && context.clock.now() - this.bundles.get(one.id)!.at >= RETRY_MS;
     const needed = [...current.services].flatMap(([name, deployment]) =>
-      loader.service(name)?.serves === false ? bundlesOf(deployment) : deployment.current,
+      loader.service(name)?.serves === false && !isPlugin(deployment.current)
+        ? bundlesOf(deployment)
+        : deployment.current,
     );
     const bundle = needed.find(({ id }) => !this.bundles.has(id)) ?? needed.find(isDue);
     if (bundle !== undefined)

@@ -21,4 +21,10 @@ export const Operations = {
     jsonCodec<{ readonly service: string; readonly history: number; readonly isNew: boolean }>(),
     Nothing,
   ),
+  /** The plugin of this revision has failed before it has served, and the earlier code serves again. */
+  revert: ordered(
+    8,
+    jsonCodec<{ readonly service: string; readonly revision: number; readonly problem: string }>(),
+    Nothing,
+  ),
 } as const;

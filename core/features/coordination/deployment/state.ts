@@ -42,8 +42,8 @@ const StateRecord = jsonCodec<StateRecord>();
 /** The first byte of a chunk's record. The other records are JSON objects. */
 const CHUNK_MARK = Uint8Array.of(0);
 
-export function viewOf({ outline: { version }, hash, bytes, timeMs }: DeployedBundle): BundleView {
-  return { version, hash, bytes, timeMs };
+export function viewOf({ outline, hash, bytes, timeMs }: DeployedBundle): BundleView {
+  return { version: outline.pluginVersion ?? outline.version, hash, bytes, timeMs };
 }
 
 /** The replicated state of the deployment service. Methods that can refuse return the reason. */
@@ -132,6 +132,15 @@ export class DeploymentState {
     this.charters.delete(name);
     this.dropUnusedBundles();
     return undefined;
+  }
+
+  /** Takes the deployment of revision `failed` back. Without a previous one, the plugin goes on running from its files. */
+  revert(name: string, failed: number, revision: number): void {
+    const deployment = this.services.get(name);
+    if (deployment?.revision !== failed) return;
+    if (deployment.previous === undefined) this.services.delete(name);
+    else this.services.set(name, { revision, current: deployment.previous });
+    this.dropUnusedBundles();
   }
 
   deleted(name: string, node: number): void {

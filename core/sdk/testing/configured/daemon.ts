@@ -171,6 +171,10 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
     });
   }
 
+  rollback(service: string): Promise<void> {
+    return this.command(() => this.host.deployments.rollback(this.node.nodeId, service));
+  }
+
   stop(): Promise<void> {
     if (!this.isStopping) void this.handOverAndLeave();
     this.isStopping = true;

@@ -20,8 +20,10 @@ export interface SimulatedDaemon {
   drain(): Promise<void>;
   /** Ends a drain, as `chorale node resume` does. */
   resume(): Promise<void>;
-  /** Deploys a file or a result of `defineService`, as `chorale service deploy` does. */
+  /** Deploys a file, a plugin or a defined service, as `chorale service deploy` does. */
   deploy(service: string | URL | Plugin): Promise<void>;
+  /** As `chorale service rollback`. */
+  rollback(service: string): Promise<void>;
   /** Hands the node's work over and leaves the ring, as SIGTERM does. Resolves when the daemon has ended. */
   stop(): Promise<void>;
 }

@@ -247,6 +247,8 @@ export class ObservedCopy<S> {
     const { entry } = this;
     if (entry === undefined) return;
     this.entry = undefined;
+    // Such a state serves no client, and a snapshot replaces it.
+    if (this.durable?.replica.isForeign === true) return void (this.last = undefined);
     this.guarded(() => this.check(entry));
   }
 

@@ -8,11 +8,11 @@ import { ThreadedModule } from '../threads/threaded-module.js';
 /** An error of a bundle is sent to all members. */
 const MAX_PROBLEM_LENGTH = 500;
 
-/** Imports a bundle in a thread, which ends unless it is kept. Rejects with the reason if it is no service. */
+/** Imports a bundle in a thread, which ends unless it is kept. Resolves to undefined if it is no defined service. */
 export async function importBundle(
   chunks: readonly Uint8Array[],
   keeps?: (outline: Outline, module: ThreadedModule) => boolean,
-): Promise<Outline> {
+): Promise<Outline | undefined> {
   const source = moduleOf(chunks);
   const { worker, events, result } = await firstImport(source, workerLimits());
   if (result.kind === 'imported') {
@@ -27,7 +27,7 @@ export async function importBundle(
     const place = /\n +at .*\/deployed\/(\S+:\d+):\d+/.exec(result.stack)?.[1];
     throw new Error(`${result.name}: ${result.message}`.slice(0, MAX_PROBLEM_LENGTH) + (place ? ` (${place})` : ''));
   }
-  throw new Error('its default export is not the unchanged result of defineService');
+  return undefined;
 }
 
 /** A service that has threads on this node. */
@@ -40,7 +40,7 @@ interface ActiveService {
 export class Bundles {
   private readonly active = new Map<string, ActiveService>();
 
-  tryImport(bundle: number, chunks: readonly Uint8Array[]): Promise<Outline> {
+  tryImport(bundle: number, chunks: readonly Uint8Array[]): Promise<Outline | undefined> {
     return importBundle(chunks, ({ name }, module) => {
       const service = this.active.get(name);
       if (service === undefined) return false;

@@ -1,3 +1,4 @@
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { messageOf } from '../../../../base/errors.js';
 import { diskDirectoryOf } from '../../../../base/service-disk.js';
@@ -7,7 +8,7 @@ import { DISK, createCapability, type CapabilityUser } from '../../../../host/co
 import type { HostedService } from '../../../../host/hosted-service.js';
 import { syncDirectory } from '../../../../platform/durable-file.js';
 import { remove } from '../../../../platform/file-system.js';
-import type { DeploymentCommand } from '../../../../client/protocol/deployment.js';
+import { isPlugin, type DeployedBundle, type DeploymentCommand } from '../../../../client/protocol/deployment.js';
 import type { DeploymentActions, DeploymentNode } from '../../deployment/contract.js';
 import type { Progress } from '../../deployment/coordinator.js';
 import type { DeploymentEngine } from '../../deployment/engine.js';
@@ -15,6 +16,7 @@ import { deploymentPlugin } from '../../deployment/plugin.js';
 import { DEPLOYMENT_STORE } from '../../../../host/contract/roles.js';
 import { DEPLOYMENT_ENGINE } from '../../deployment/token.js';
 import { Bundles } from './bundles.js';
+import { PluginBundles } from './plugin-bundles.js';
 import { Requests } from './requests.js';
 import type { DeploymentUses } from './part.js';
 
@@ -23,6 +25,9 @@ const UNOBSERVED: Progress = { waiting: '', end: () => undefined };
 /** Connects the deployment service to a daemon, or to its replay. */
 export class Deployments implements DeploymentNode {
   readonly bundles = new Bundles();
+  readonly plugins: PluginBundles;
+  /** In a replay: the imports of plugins that the next recorded event may need. */
+  readonly replayedImports: (() => Promise<unknown>)[] = [];
   readonly requests: Requests;
   readonly awaited: Set<string>;
 
@@ -32,6 +37,7 @@ export class Deployments implements DeploymentNode {
     readonly mode: { readonly isDevelopment: boolean; readonly isReplay: boolean; readonly awaited: readonly string[] },
   ) {
     this.awaited = new Set(mode.awaited);
+    this.plugins = new PluginBundles(mode.isReplay ? tmpdir() : daemon.config.system.stateDir);
     this.requests = new Requests(this);
   }
 
@@ -76,6 +82,16 @@ export class Deployments implements DeploymentNode {
     });
   }
 
+  /** A thread imports the bundle first, so that a module which throws, hangs or exits never runs on the ring's thread. */
+  async outlineOf(id: number, hash: string, chunks: readonly Uint8Array[]): Promise<DeployedBundle['outline']> {
+    return (await this.bundles.tryImport(id, chunks)) ?? this.importPlugin(hash, chunks);
+  }
+
+  private async importPlugin(hash: string, chunks: readonly Uint8Array[]): Promise<DeployedBundle['outline']> {
+    const { service, version } = await this.plugins.import(hash, chunks);
+    return { name: service.name, version: 0, pluginVersion: version };
+  }
+
   effectsFor(user: CapabilityUser): DeploymentActions {
     const { daemon } = this;
     const { ports } = this.uses.ports;
@@ -90,12 +106,20 @@ export class Deployments implements DeploymentNode {
     };
     return {
       codeOf: (bundle, chunks) => this.bundles.codeOf(bundle, chunks),
-      tryImport: ({ id, outline }, chunks, done) =>
+      pluginOf: ({ hash }) => this.plugins.get(hash),
+      tryImport: (bundle, chunks, done) => {
+        if (this.mode.isReplay && isPlugin(bundle))
+          this.replayedImports.push(() => this.plugins.import(bundle.hash, chunks));
         report('the import of a bundle', done, async () => {
-          const { name, version } = await this.bundles.tryImport(id, chunks);
-          if (name !== outline.name || version !== outline.version)
-            throw new Error(`it defines version ${version} of service ${name} here; both must not depend on the host`);
-        }),
+          const { id, hash, outline } = bundle;
+          const found = await (isPlugin(bundle) ? this.importPlugin(hash, chunks) : this.outlineOf(id, hash, chunks));
+          const { name, version, pluginVersion } = found;
+          if (name !== outline.name || version !== outline.version || pluginVersion !== outline.pluginVersion)
+            throw new Error(
+              `it defines version ${pluginVersion ?? version} of service ${name} here; both must not depend on the host`,
+            );
+        });
+      },
       deleteState: (service, done) => {
         const { stateDir } = daemon.config.system;
         const disk = createCapability(this.uses.capabilities.capabilities, DISK, { ...user, service })!;

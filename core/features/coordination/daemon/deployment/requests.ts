@@ -148,7 +148,7 @@ export class Requests {
     }
     progress.waiting = 'this node to try the bundle';
     const id = randomId();
-    const outline = await deployments.bundles.tryImport(id, chunks).catch((error: unknown) => {
+    const outline = await deployments.outlineOf(id, hash, chunks).catch((error: unknown) => {
       throw new Error(`the bundle does not load: ${messageOf(error)}`, { cause: error });
     });
     if (RESERVED_NAMES.includes(outline.name) && !deployments.host().isDeployed(outline.name))

@@ -122,6 +122,9 @@ export class Deployer {
     const later = (ms: number, done: () => void): void => this.engine(nodeId).context.clock.timer(done).start(ms);
     return {
       codeOf: (_bundle, chunks) => this.compile(sourceOf(chunks))[DEFINITION],
+      pluginOf: () => {
+        throw new Error('no plugin is deployed');
+      },
       tryImport: (_bundle, chunks, done) => {
         const isBroken = this.broken.has(nodeId) || sourceOf(chunks).brokenOn?.includes(nodeId);
         later(IMPORT_MS * nodeId, () => done(isBroken ? 'it is broken' : undefined));

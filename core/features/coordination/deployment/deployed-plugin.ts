@@ -1,0 +1,130 @@
+import { messageOf } from '../../../base/errors.js';
+import { rethrowViolation } from '../../../base/invariant.js';
+import type { HostedService } from '../../../host/hosted-service.js';
+import type { PluginHost } from '../../../host/loading/plugin-host.js';
+import type { LoadRequest } from '../../../host/loading/plugin-instance.js';
+import type { DeployedBundle } from '../../../client/protocol/deployment.js';
+import type { DeploymentActions, ServiceReport } from './contract.js';
+import type { DeploymentEngine } from './engine.js';
+import { Operations } from './operations.js';
+import type { Deployment } from './state.js';
+
+/** The interval at which the entry that takes a deployment back is proposed again. */
+const REPEAT_MS = 1000;
+
+/**
+ * One deployed plugin on this node. It offers the current bundle to the engine that runs, whose members then switch together: see
+ * core/replication/code/README.md.
+ */
+export class DeployedPlugin {
+  /** The last revision that this node has loaded or offered, and why the host has refused it. */
+  private tried: { readonly revision: number; readonly problem?: string } | undefined;
+  /** The revision that has found the plugin running from files. */
+  private replacedFile: number | undefined;
+  private revertedAt = -Infinity;
+
+  constructor(
+    private readonly name: string,
+    private readonly deployments: DeploymentEngine,
+    private readonly actions: DeploymentActions,
+  ) {}
+
+  /** Whether this node runs the current bundle. */
+  get serves(): boolean {
+    return this.hosted?.code?.running.id === this.deployment.current.hash;
+  }
+
+  /** Why this node cannot run the current bundle. */
+  get problem(): string | undefined {
+    const { current, revision } = this.deployment;
+    const problem = this.deployments.imports.problemOf(current);
+    if (problem !== undefined) return `its bundle does not load: ${problem}. Correct that, or deploy another bundle`;
+    return this.tried?.revision === revision ? this.tried.problem : undefined;
+  }
+
+  get report(): ServiceReport {
+    const { revision } = this.deployment;
+    return {
+      name: this.name,
+      revision,
+      ...this.state,
+      ...(this.replacedFile === revision && { hasReplacedFile: true }),
+    };
+  }
+
+  /** Call it only while the stored deployments are current. */
+  proceed(): void {
+    const { name, hosted, deployments } = this;
+    const { current, revision } = this.deployment;
+    if (this.rejection !== undefined) return this.revert(this.rejection);
+    if (deployments.imports.loads(current) !== true || deployments.replica.isStopping) return;
+    // A restart of the engine ends its offer, and an engine that has failed cannot follow it.
+    const isPending = hosted?.code?.offered?.revision === revision && hosted.state !== 'failed';
+    if (this.tried?.revision === revision && (this.serves || isPending || this.problem !== undefined)) return;
+    this.tried = { revision };
+    if (hosted !== undefined && !this.host.isDeployed(name)) this.replacedFile = revision;
+    try {
+      const request = { ...requestFor(this.host, current, this.actions), code: { id: current.hash, revision } };
+      if (hosted === undefined) this.host.load([request]);
+      else if (this.serves) this.host.codes.keep(name, revision);
+      else {
+        this.host.codes.check(request);
+        this.host.codes.offer(name, request);
+      }
+    } catch (error) {
+      rethrowViolation(error);
+      this.tried = { revision, problem: messageOf(error) };
+      const { log, nodeId } = deployments.context;
+      log.log('error', `The deployed service ${name} does not run on node ${nodeId}, because ${messageOf(error)}`);
+    }
+  }
+
+  private get host(): PluginHost {
+    return this.deployments.node.host();
+  }
+
+  private get hosted(): HostedService | undefined {
+    return this.host.service(this.name);
+  }
+
+  private get deployment(): Deployment {
+    return this.deployments.current.services.get(this.name)!;
+  }
+
+  /** How the engine of the current bundle has failed on this node, before it has served. */
+  private get rejection(): string | undefined {
+    const rejected = this.hosted?.code?.rejected;
+    return rejected?.revision === this.deployment.revision ? rejected.problem : undefined;
+  }
+
+  private get state(): Pick<ServiceReport, 'state' | 'text'> {
+    const { hosted, problem, rejection } = this;
+    if (problem !== undefined) return { state: 'failed', text: problem };
+    if (hosted === undefined) return { state: 'starting', text: 'it is being loaded' };
+    const { failure, code, durability, remedy = `run: chorale plugin restart ${this.name}` } = hosted;
+    if (rejection !== undefined) return { state: 'failed', text: `it has failed in ${rejection}` };
+    if (failure !== undefined && this.serves)
+      return { state: 'failed', text: `it has failed in ${failure}; ${remedy}` };
+    const { state = 'serving', text = '' } = durability?.status ?? {};
+    if (state !== 'serving') return { state: 'starting', text };
+    if (this.serves && code!.hasServed && code!.verdict?.refusal === undefined) return { state: 'serving' };
+    return { state: 'starting', text: this.serves ? 'it is getting the state' : 'a member is loading the code' };
+  }
+
+  /** If the old code has been chosen again, the new one serves nowhere, and a node that starts must not load it. */
+  private revert(problem: string): void {
+    const { deployments, name: service } = this;
+    const { hasServed, verdict } = this.hosted!.code!;
+    const now = deployments.context.clock.now();
+    if (!hasServed || verdict?.refusal !== undefined || now - this.revertedAt < REPEAT_MS) return;
+    this.revertedAt = now;
+    deployments.order(Operations.revert, { service, revision: this.deployment.revision, problem });
+  }
+}
+
+/** The plugin keeps the settings of its `service` section, while it has one. */
+export function requestFor(host: PluginHost, bundle: DeployedBundle, actions: DeploymentActions): LoadRequest {
+  const { name } = bundle.outline;
+  const settings = host.service(name) && host.requestOf(name).settings;
+  return { plugin: actions.pluginOf(bundle), isDeployed: true, ...(settings && { settings }) };
+}

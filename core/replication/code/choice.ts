@@ -1,0 +1,119 @@
+import type { Condition } from '../../base/conditions.js';
+import { nodeList } from '../../base/node-list.js';
+import type { CodeName, CodeVerdict, PluginCode } from '../../host/contract/plugin-code.js';
+import { REPLICATION } from '../conditions.js';
+import type { CodeStanding } from '../messages.proto.js';
+
+type Member = CodeStanding & { readonly node: number };
+
+/** The refusal of a call that has come too late for the old code. */
+export const SWITCHING = 'the nodes are switching to other code; try again';
+
+export function standingOf({ running, supersededBy, offered }: PluginCode, servedAt: number): CodeStanding {
+  return {
+    ...(supersededBy === undefined && { running }),
+    ...(offered && { offered }),
+    revision: supersededBy ?? running.revision,
+    servedAt,
+    isForeign: false,
+    isLeaving: false,
+    hasLostState: false,
+  };
+}
+
+/** The code that serves among some members. All of them compute the same choice. */
+export class CodeChoice {
+  /** Undefined if no member has the code of the latest deployment. */
+  readonly code: CodeName | undefined;
+
+  private constructor(private readonly members: readonly Member[]) {
+    this.code = choose(members);
+  }
+
+  /** Undefined if a member announces no code. */
+  static of(standings: Iterable<readonly [node: number, standing: CodeStanding | undefined]>): CodeChoice | undefined {
+    const members: Member[] = [];
+    for (const [node, standing] of standings) {
+      if (standing === undefined) return undefined;
+      members.push({ ...standing, node });
+    }
+    return new CodeChoice(members.sort((a, b) => a.node - b.node));
+  }
+
+  /** The members that have to replace their engines. */
+  get switching(): number[] {
+    return this.members.map(({ node }) => node).filter((node) => this.has(node) && !this.runs(node));
+  }
+
+  /** The old code, while one of the members that have served last has yet to leave it. */
+  get closing(): CodeName | undefined {
+    const latest = Math.max(1, ...this.members.map(({ servedAt }) => servedAt));
+    return this.members.find(({ node, servedAt }) => servedAt === latest && this.switching.includes(node))?.running;
+  }
+
+  runs(node: number): boolean {
+    return this.code !== undefined && this.member(node)?.running?.id === this.code.id;
+  }
+
+  has(node: number): boolean {
+    return this.runs(node) || (this.code !== undefined && this.member(node)?.offered?.id === this.code.id);
+  }
+
+  /** The warning about the members that stand by, if there are any. */
+  difference(name: string): Condition | undefined {
+    const { code } = this;
+    const lacking = this.members.filter(({ node }) => !this.has(node));
+    if (lacking.length === 0) return undefined;
+    const nodes = nodeList(lacking.map(({ node }) => node));
+    if (code === undefined || this.members.some(({ revision }) => revision > 0))
+      return REPLICATION.raise('plugin-code-missing', { name, nodes });
+    const others = [...new Set(lacking.map(({ running }) => describeCode(running!)))].join(' and ');
+    return REPLICATION.raise('plugin-code-differs', { name, code: describeCode(code), nodes, others });
+  }
+
+  verdictFor(nodeId: number, name: string): CodeVerdict {
+    const difference = this.difference(name);
+    const { offered } = this.member(nodeId)!;
+    const waitingOffer = offered?.id === this.code?.id ? undefined : offered?.id;
+    return {
+      refusal: this.has(nodeId) ? undefined : difference!.text,
+      waitingOffer,
+      conditions: [difference, this.unfinishedUpgrade(name)].filter((one) => one !== undefined),
+    };
+  }
+
+  /** A deployment needs no warning, because the members make their offers by themselves. */
+  private unfinishedUpgrade(name: string): Condition | undefined {
+    const next = this.members.find(({ offered }) => offered?.revision === 0 && offered.id !== this.code?.id)?.offered;
+    if (next === undefined || this.code === undefined) return undefined;
+    const nodes = nodeList(this.members.filter((one) => wantedBy(one)?.id !== next.id).map(({ node }) => node));
+    const codes = { code: describeCode(this.code), next: describeCode(next) };
+    return REPLICATION.raise('plugin-upgrade-unfinished', { name, ...codes, nodes });
+  }
+
+  private member(nodeId: number): Member | undefined {
+    return this.members.find(({ node }) => node === nodeId);
+  }
+}
+
+function choose(members: readonly Member[]): CodeName | undefined {
+  // A foreign state needs the snapshot of a member that has the right one, and only that member's code can write it.
+  const sound = members.some(({ servedAt }) => servedAt > 0) ? members.filter(({ isForeign }) => !isForeign) : members;
+  const latest = Math.max(...sound.map(({ revision }) => revision));
+  const current = sound.filter(({ revision }) => revision === latest);
+  const voters = current.every(({ isLeaving }) => isLeaving) ? current : current.filter(({ isLeaving }) => !isLeaving);
+  const wanted = wantedBy(voters[0]!);
+  if (wanted !== undefined && voters.every((one) => wantedBy(one)?.id === wanted.id)) return wanted;
+  const count = ({ id }: CodeName): number =>
+    voters.filter(({ running, offered }) => running?.id === id || offered?.id === id).length;
+  const candidates = voters.filter(({ running }) => running !== undefined);
+  return candidates.sort((a, b) => count(b.running!) - count(a.running!) || b.servedAt - a.servedAt)[0]?.running;
+}
+
+function wantedBy({ offered, running }: CodeStanding): CodeName | undefined {
+  return offered ?? running;
+}
+
+function describeCode({ id, version }: CodeName): string {
+  return id === '' ? `version ${version}` : `version ${version} (${id.slice(0, 12)})`;
+}
