@@ -1,4 +1,4 @@
-import { definePlugin } from 'chorale/sdk';
+import { definePlugin, engineModule } from 'chorale/sdk';
 import { CounterClient } from './client.js';
 import { CounterEngine, SERVICE } from './engine.js';
 import { monitoring } from './monitoring.js';
@@ -11,7 +11,7 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  create: ({ ring, entropy }) => new CounterEngine(ring, entropy),
+  module: engineModule({ create: ({ ring, entropy }) => new CounterEngine(ring, entropy) }),
   client: (connection) => new CounterClient(connection),
   commands: { counter: new URL('./commands.js', import.meta.url) },
   monitoring,

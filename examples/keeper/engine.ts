@@ -20,7 +20,10 @@ export class KeeperEngine implements ServiceEngine {
   private program: RunningProcess | undefined;
   private chosenAt: number | undefined;
 
-  constructor(private readonly context: PluginContext) {
+  constructor(
+    private readonly context: PluginContext,
+    private readonly processes: Processes,
+  ) {
     const poll = context.clock.timer(() => {
       this.decide();
       poll.start(POLL_MS);
@@ -51,7 +54,7 @@ export class KeeperEngine implements ServiceEngine {
   }
 
   private begin(): void {
-    const { capability, settings, log } = this.context;
+    const { settings, log } = this.context;
     const [program, ...words] = (settings['run'] ?? '').split(' ');
     const listener = (event: ProcessEvent): void => {
       if (event.kind === 'started') log.log('notice', `${program} runs here, with pid ${event.pid}`);
@@ -60,6 +63,6 @@ export class KeeperEngine implements ServiceEngine {
       this.program = undefined;
       this.chosenAt = undefined;
     };
-    this.program = capability<Processes>('processes').start({ program: program!, arguments: words }, listener);
+    this.program = this.processes.start({ program: program!, arguments: words }, listener);
   }
 }

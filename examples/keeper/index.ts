@@ -1,4 +1,4 @@
-import { definePlugin } from 'chorale/sdk';
+import { definePlugin, engineModule, tokens } from 'chorale/sdk';
 import { KeeperEngine, SERVICE } from './engine.js';
 
 /** The manifest, which the daemon loads when the configuration names this file. */
@@ -7,6 +7,8 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  requires: ['processes'],
-  create: (context) => new KeeperEngine(context),
+  module: engineModule({
+    uses: { processes: tokens.Processes },
+    create: (context, { processes }) => new KeeperEngine(context, processes),
+  }),
 });

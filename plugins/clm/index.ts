@@ -17,5 +17,11 @@ export default definePlugin({
   version: '1.0.0',
   sdk: 1,
   service: SERVICE,
-  module: engineModule({ provides: [DELAYED_CALLS], create: (context) => new ClmEngine(context) }),
+  module: engineModule({
+    // The engine needs only its context. A capability or another service would be listed here, as in `{ files: tokens.Files }`.
+    uses: {},
+    // Supervised programs call this service, and their manager finds it by this role. Other plugins need none.
+    provides: [DELAYED_CALLS],
+    create: (context) => new ClmEngine(context),
+  }),
 });

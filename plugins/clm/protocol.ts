@@ -1,9 +1,13 @@
 import { SERVICE_IDS, Nothing, local, notice } from 'chorale/sdk/library';
 import { Member, NodeRequest, TrackRequest, Transition, View } from './messages.proto.js';
 
+/** The id routes the service's messages on the ring, and clients connect by the name. */
 export const SERVICE = { id: SERVICE_IDS.clm, name: 'clm' } as const;
 
-/** The client's own node answers every request, from the view that all nodes share. */
+/**
+ * Each operation has a number, and the codecs of its request and its reply. No client can change the view, so all are `local`: the
+ * client's own node answers. An operation that changes a state must be `ordered`, so that every node applies it.
+ */
 export const Operations = {
   track: local(0, TrackRequest, View),
   trackStop: local(1, Nothing, Nothing),

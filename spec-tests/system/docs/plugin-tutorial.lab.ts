@@ -7,7 +7,7 @@ describe('the plugin tutorial', () => {
   after(() => project.close());
 
   it('compiles, passes its test and runs as the page says', async () => {
-    project.link('inversify', 'protobufjs', '@types/node');
+    project.link('protobufjs', '@types/node');
     const programs = ['chorale', 'tsc'].map((name) => `${name}() { '${project.programs[name]!.join("' '")}' "$@"; }`);
     const [, script] = scriptsOf('docs/guides/engines/first-plugin.md');
     // The shell leads its own process group, which includes the node in the background.
