@@ -40,6 +40,7 @@ const MAIN_CALLS: Readonly<Record<string, readonly string[]>> = {
   'reference/network/several-rings': ['chorale/rings openRings'],
   'reference/network/satellites': ['chorale/satellites openSatellites'],
   'reference/libraries/flight-recorder': ['chorale/log openFlightRecorder'],
+  'reference/libraries/totem': ['chorale/totem openRing'],
   'reference/libraries/ipc': ['chorale/ipc listenIpc', 'chorale/ipc connectIpc'],
   'reference/node/logs': ['chorale/log readLog'],
 };

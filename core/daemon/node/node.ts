@@ -11,8 +11,8 @@ import type { Peer, Transport } from '../../totem/net/transport.js';
 import { formatRingId, type Configuration, type RingId, type RingTuning, type TuningLimits } from '../../base/ring.js';
 import type { LeaseStatus } from '../../totem/failure/leases.js';
 import type { Packing } from '../../totem/pg/packing.js';
-import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../totem/srp/parameters.js';
-import { SingleRing } from '../../totem/srp/single-ring.js';
+import type { RingParameters } from '../../totem/srp/parameters.js';
+import type { SingleRing } from '../../totem/srp/single-ring.js';
 import type { RingStatistics } from '../../totem/srp/statistics.js';
 import type { ServingState } from '../../totem/wire/health-report.js';
 import type { Capabilities } from '../../host/contract/capabilities.js';
@@ -24,14 +24,15 @@ import { ExitCode, StartError } from '../../host/contract/errors.js';
 import { loadInitial } from '../../host/loading/initial-load.js';
 import { messageOf } from '../../base/errors.js';
 import { connectLocally } from '../../host/clients/local-connection.js';
-import { DEFAULT_NETMTU, type NodeOptions } from './node-options.js';
+import { createTotem } from './create-totem.js';
+import type { NodeOptions } from './node-options.js';
 import type { NodeRates, NodeState, NodeStatus } from '../../client/protocol/node-status.js';
 import { TotemOutbound } from './outbound.js';
 import type { PluginHost } from '../../host/loading/plugin-host.js';
 import type { LoadRequest } from '../../host/loading/plugin-instance.js';
 import { RateMeter } from './rate-meter.js';
 import { ServiceHost } from '../../host/service-host.js';
-import { Totem } from '../../totem/totem.js';
+import type { Totem } from '../../totem/totem.js';
 
 /** A dump takes one turn of the event loop, which all of 100,000 locks would hold for longer than a lease. */
 const MAX_DUMPED_ENTRIES = 10_000;
@@ -100,28 +101,16 @@ export class ChoraleNode {
     this.nodeId = bindings.options.nodeId;
     this.clock = new ClockScope(bindings.clock);
 
-    const { options, loggerOf } = bindings;
+    const { options } = bindings;
     const { littleEndian = true } = options;
-    this.ring = new SingleRing({
-      nodeId: options.nodeId,
-      transport: bindings.transport,
-      clock: this.clock,
-      entropy: bindings.entropy,
-      store: bindings.store,
-      logger: loggerOf('TOTEM'),
-      parameters: options.parameters ?? DEFAULT_RING_PARAMETERS,
-      netmtu: options.netmtu ?? DEFAULT_NETMTU,
-      nodes: options.peers.map((peer) => peer.nodeId),
-      witness: bindings.witness,
-      leases: bindings.leases,
-      ballotOf: (members) => this.host.ballot(members),
-      servingState: () => this.servingState(),
-      mustRejoinAtOnce: () => this.host.runningEngine(REJOIN_GUARD)?.mustRejoinAtOnce === true,
-      littleEndian,
-      ...(options.firstSeq === undefined ? {} : { firstSeq: options.firstSeq }),
-      ...(options.firstTokenSeq === undefined ? {} : { firstTokenSeq: options.firstTokenSeq }),
-    });
-    this.packing = new Totem(this.ring, { logger: loggerOf('TOTEM'), littleEndian });
+    ({ ring: this.ring, totem: this.packing } = createTotem(
+      { ...bindings, clock: this.clock },
+      {
+        ballotOf: (members) => this.host.ballot(members),
+        servingState: () => this.servingState(),
+        mustRejoinAtOnce: () => this.host.runningEngine(REJOIN_GUARD)?.mustRejoinAtOnce === true,
+      },
+    ));
     // Before the host's listener, so that services find the node in its new configuration.
     this.packing.onConfiguration((configuration) => {
       if (configuration.kind !== 'regular') return;

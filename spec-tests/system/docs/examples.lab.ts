@@ -10,6 +10,7 @@ const PAGES = [
   'reference/client/embedded.md',
   'reference/libraries/flight-recorder.md',
   'reference/libraries/ipc.md',
+  'reference/libraries/totem.md',
   'reference/plugins/low-level-engine.md',
   'reference/plugins/integration.md',
   'reference/plugins/replicated-engine.md',
