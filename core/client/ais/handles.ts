@@ -1,4 +1,5 @@
 import type { Entropy } from '../../base/entropy.js';
+import { NodeEntropy } from '../../platform/node-entropy.js';
 import { SaError } from '../protocol/ais/error.js';
 
 /** A type of handle. A handle of one type is invalid as any other type. */
@@ -21,7 +22,8 @@ export class HandleDatabase {
   private readonly entries = new Map<bigint, { readonly type: HandleType<object>; readonly object: object }>();
   private readonly free: bigint[] = [];
 
-  constructor(private readonly entropy: Entropy) {}
+  /** @param entropy the source of the check values; by default the operating system's */
+  constructor(private readonly entropy: Entropy = new NodeEntropy()) {}
 
   /** The number of live handles. */
   get size(): number {

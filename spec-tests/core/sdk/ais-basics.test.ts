@@ -45,7 +45,7 @@ describe('AIS handles', () => {
   });
 
   it('are never guessed: 0, small, negative and huge numbers are none', () => {
-    const handles = new HandleDatabase(new Random(1));
+    const handles = new HandleDatabase();
     for (let i = 0; i < 100; i++) handles.create(THING, { name: '' });
     for (const wild of [0n, 1n, 99n, -1n, 2n ** 64n, 2n ** 80n]) expect(handles.find(THING, wild)).to.equal(undefined);
     expect(handles.find(THING, 5 as never)).to.equal(undefined);
