@@ -35,6 +35,7 @@ const THREADS = {
     SHARED,
     ...filesOfPlugins().filter((file) => file.endsWith('-task.js')),
   ],
+  'dist/core/daemon/config/sources/module-main.js': [],
   'dist/core/daemon/leases/main.js': [],
   'dist/core/roles/validator-main.js': [SHARED],
   'dist/core/daemon/monitoring/http/thread/main.js': ['dist/core/features/coordination/daemon/http/thread/api.js'],
@@ -48,6 +49,7 @@ const OTHER_NODES = [
   'dist/core/sdk/testing/testing.js',
   'dist/core/cli/journal/index.js',
   'dist/core/daemon/ipc/standalone/index.js',
+  'dist/core/daemon/totem/index.js',
 ];
 
 /** Only the commands that run from the modules import these: see `needsModules` in core/cli/commands/families.ts. */

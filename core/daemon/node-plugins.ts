@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { pathOfSource } from '../base/config-source-name.js';
 import { UNLOAD_GUARD, type Upgradable } from '../host/contract/roles.js';
 import type { ServiceEngine } from '../host/contract/service-engine.js';
 import { removedPluginSettings } from './config/effective.js';
@@ -70,7 +71,7 @@ export async function importServices(
   services: readonly ServiceConfig[],
   fresh = false,
 ): Promise<ImportedServices> {
-  const directory = dirname(config.file);
+  const directory = dirname(pathOfSource(config.file));
   const imported = [];
   for (const section of services) {
     try {
@@ -116,7 +117,7 @@ export function markOptional(services: ImportedServices, config: ClusterConfig):
 
 /** Reads a plugin from disk, with the settings of the section that names it, if there is one. */
 export function importAgain({ config, importPlugin }: PartContext, place: string): Promise<Plugin> {
-  const directory = dirname(config.file);
+  const directory = dirname(pathOfSource(config.file));
   const section = config.services.find(
     ({ specifier }) => attempt(() => locatePlugin(specifier, { directory })) === place,
   );
@@ -451,7 +452,7 @@ export class NodePlugins {
   }
 
   private get directory(): string {
-    return dirname(this.daemon.config.file);
+    return dirname(pathOfSource(this.daemon.config.file));
   }
 
   private isDeployed(service: string): boolean {

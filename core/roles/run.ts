@@ -149,8 +149,8 @@ class DaemonProcess {
     const systemd = new Systemd(native, notifyEnvironment(), log);
     const lifecycle = new DaemonLifecycle(daemon, logging, systemd, this.options.withStdin ? process.stdin : undefined);
     units?.onStop(() => lifecycle.stopWorkloads());
-    const running = (): bigint => daemon.config.totem.configVersion;
-    sourceOf(this.options.config, environment).watch?.(running, () => lifecycle.requestReload());
+    const version = (): bigint => daemon.config.totem.configVersion;
+    sourceOf(this.options.config, environment).watch?.(() => lifecycle.requestReload(), { version, log });
     return lifecycle;
   }
 

@@ -1,6 +1,7 @@
 /** The one validator of configurations: for `choraled -t`, `chorale doctor`, and every command that writes the file. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { isModuleSource } from '../base/config-source-name.js';
 import type { Disk } from '../base/disk.js';
 import { messageOf } from '../base/errors.js';
 import { silentLogger } from '../base/logger.js';
@@ -84,14 +85,16 @@ class CandidateFiles extends StoredFiles {
   constructor(private readonly candidate: Candidate) {
     const nothing = { load: () => undefined, save: () => undefined };
     super(new MachineStore(nothing, new LocalMachine(), undefined, candidate.config.file));
-    if (candidate.text === undefined) this.paths.add(resolve(this.configuration));
+    if (candidate.text === undefined && !isModuleSource(candidate.config.file))
+      this.paths.add(resolve(this.configuration));
   }
 
   override read(name: string): string | undefined {
     const path = resolve(dirname(this.configuration), name);
     if (path === resolve(this.configuration) && this.candidate.text !== undefined) return this.candidate.text;
     const text = super.read(name);
-    this.paths.add(path);
+    // A module's code is not in the format in which passwords are recognized.
+    if (path !== this.configuration || !isModuleSource(this.candidate.config.file)) this.paths.add(path);
     return text;
   }
 }

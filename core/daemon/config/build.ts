@@ -1,4 +1,5 @@
 import { dirname, isAbsolute, resolve } from 'node:path';
+import { pathOfSource } from '../../base/config-source-name.js';
 import { accessOf } from './access.js';
 import { entriesOf } from './entries.js';
 import { encryptionOf } from './encryption.js';
@@ -141,7 +142,7 @@ function ipVersionOf(store: ConfigStore, transport: TransportName): IpVersion {
 
 function serviceOf({ name, version, settings, isImplied }: ServiceSection, file: string): ServiceConfig {
   const isPath = isAbsolute(name) || /^\.\.?\//.test(name);
-  const specifier = isPath ? resolve(dirname(file), name) : name;
+  const specifier = isPath ? resolve(dirname(pathOfSource(file)), name) : name;
   return {
     name,
     specifier,

@@ -5,6 +5,7 @@ import { encryptionOf, type Encryption } from './encryption.js';
 import { Report, type Place } from './errors.js';
 import { thisHost } from './host.js';
 import { sourceOf } from './sources/choose.js';
+import { contentOf } from './sources/content.js';
 import { sectionsOf } from './sources/sections.js';
 import type { Environment } from './environment.js';
 import type { ClusterConfig, TransportName } from './model.js';
@@ -28,7 +29,7 @@ export async function loadConfig(
 ): Promise<LoadedConfig> {
   const source = typeof name === 'string' ? sourceOf(name, environment) : name;
   const report = new Report();
-  const collected = collect(await sectionsOf(await source.read(report), environment, report), report);
+  const collected = collect(await sectionsOf(await contentOf(source, report), environment, report), report);
   const { directory } = source;
   const further = directory === undefined ? [] : await readDropIns(directory, 'uidgid', report);
   const namedIds = [...collected.namedIds, ...further.flatMap((root) => collectUidGid(root, report))];
@@ -44,7 +45,7 @@ export async function loadConfig(
 export async function loadEncryption(name: string, transport: TransportName): Promise<Encryption> {
   const report = new Report();
   const environment = thisHost();
-  const content = await sourceOf(name, environment).read(report);
+  const content = await contentOf(sourceOf(name, environment), report);
   const { store } = collect(await sectionsOf(content, environment, report), report);
   const encryption = encryptionOf(store, transport, report);
   report.throwIfFailed();

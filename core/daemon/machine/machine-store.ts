@@ -1,5 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { pathOfSource } from '../../base/config-source-name.js';
 import { toBytes } from '../../base/bytes.js';
 import { getHeapStatistics } from 'node:v8';
 import { attempt, messageOf } from '../../base/errors.js';
@@ -8,6 +9,7 @@ import type { Machine } from '../../base/machine.js';
 import type { Kept, Store } from '../../base/store.js';
 import { decodeText } from '../../base/text-encoding.js';
 import { fileWithoutPasswords } from '../config/masked-file.js';
+import { lastTextOf } from '../config/sources/module.js';
 import { decodeConfig } from '../../platform/text/decode.js';
 import type { LinkStatistics, LinkStatus } from '../../totem/knet/status.js';
 import { Handling } from '../../totem/knet/traffic.js';
@@ -28,14 +30,18 @@ export class MachineStore implements Store {
   /** The last wall clock reading, cached because many messages read it within one millisecond. */
   private epochMs = -1;
   private epoch: Uint8Array = new Uint8Array(0);
+  /** The configuration file; relative paths are resolved from its directory. */
+  private readonly configuration: string;
 
   constructor(
     private readonly files: Store,
     private readonly machine: Machine,
     private readonly links: LinkReadings | undefined,
-    /** The configuration file; relative paths are resolved from its directory. */
-    private readonly configuration: string,
-  ) {}
+    /** The name of the configuration's source. */
+    private readonly source: string,
+  ) {
+    this.configuration = pathOfSource(source);
+  }
 
   load(key: string): Uint8Array | undefined {
     if (key === EPOCH) return this.readEpoch();
@@ -96,6 +102,8 @@ export class MachineStore implements Store {
 
   private file(name: string): FileReading {
     const path = resolve(dirname(this.configuration), name);
+    const provided = this.isConfiguration(name) ? lastTextOf(this.source) : undefined;
+    if (provided !== undefined) return { text: provided };
     try {
       const bytes = readFileSync(path);
       const isConfiguration = this.isConfiguration(name);

@@ -4,6 +4,7 @@ import { CsErrorCode, messageOf } from '../../base/errors.js';
 import { loadConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
 import { reloadConfig } from '../config/reload.js';
+import { lastTextOf } from '../config/sources/module.js';
 import { decodeConfig } from '../../platform/text/decode.js';
 import { NODE } from '../../client/protocol/node-conditions.js';
 import type { Overview } from '../../client/protocol/overview.js';
@@ -174,7 +175,8 @@ export class Reloader implements Part {
   }
 
   private readText(): Promise<string | undefined> {
-    const { readText = () => readFile(this.daemon.config.file).then(decodeConfig) } = this.uses.options;
+    const { file } = this.daemon.config;
+    const { readText = async () => lastTextOf(file) ?? decodeConfig(await readFile(file)) } = this.uses.options;
     return readText().catch(() => undefined);
   }
 

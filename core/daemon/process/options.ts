@@ -107,7 +107,11 @@ export function daemonProgram(): Command {
   return new Command('choraled')
     .description('Runs a cluster node. Without -f it runs in the background.')
     .option('-f, --foreground', 'stay in the foreground')
-    .option('-c, --config <file>', 'corosync.conf or cluster.conf, or ldap://HOST/BASE', DEFAULT_CONFIG_FILE)
+    .option(
+      '-c, --config <file>',
+      'corosync.conf or cluster.conf, ldap://HOST/BASE or module:PATH',
+      DEFAULT_CONFIG_FILE,
+    )
     .option(
       '-t, --check-config',
       'check the configuration and the prerequisites on this host, print all problems, and exit',

@@ -1,5 +1,6 @@
 import { fchmodSync, fstatSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { pathOfSource } from '../../../base/config-source-name.js';
 import { attempt } from '../../../base/errors.js';
 import { convertConfig, type ConfigFormat } from '../../../daemon/config/convert/convert.js';
 import { modeFor } from '../../../daemon/config/file-mode.js';
@@ -47,7 +48,7 @@ function nodeOf(text: string): ListedNode {
 
 /** The file may be meant for another host, so this one's directories and keys do not count. */
 async function faultsOf(text: string, original: string, host: Environment): Promise<string[]> {
-  const name = join(dirname(original), text.startsWith('<') ? 'cluster.conf' : 'corosync.conf');
+  const name = join(dirname(pathOfSource(original)), text.startsWith('<') ? 'cluster.conf' : 'corosync.conf');
   const read: ConfigSource['read'] = async (report) =>
     text.startsWith('<')
       ? { cluster: parseClusterXml(text, name, report) }

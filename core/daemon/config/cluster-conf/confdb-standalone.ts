@@ -7,6 +7,7 @@ import type { Environment } from '../environment.js';
 import { ConfigError, Report } from '../errors.js';
 import { loadConfig } from '../load.js';
 import { sourceOf } from '../sources/choose.js';
+import { contentOf } from '../sources/content.js';
 import { defaultSource } from '../sources/default.js';
 import { LIBCCS_KEYS, confdbDefaults } from './confdb-defaults.js';
 import { nodeOf } from './document.js';
@@ -42,7 +43,7 @@ async function loaded(source: string, host: Environment): Promise<StandaloneCont
 /** Without cman's module, the document is neither checked nor completed. */
 async function asWritten(source: string, host: Environment): Promise<StandaloneContent> {
   const report = new Report();
-  const content = await sourceOf(source, host).read(report);
+  const content = await contentOf(sourceOf(source, host), report);
   report.throwIfFailed();
   if (!('cluster' in content) || content.cluster.name !== 'cluster')
     refuse(source, `this is no cluster.conf; for a corosync.conf, set ${CHAIN} to corosync_parser`);

@@ -6,6 +6,7 @@ import { isOpenaisFile } from '../openais/detect.js';
 import { convertedOpenaisSections } from '../openais/read.js';
 import type { ListedNode } from '../openais/rings.js';
 import { sourceOf } from '../sources/choose.js';
+import { contentOf } from '../sources/content.js';
 import { sectionsOf } from '../sources/sections.js';
 import { pairNotice } from '../validation/pair.js';
 import { clusterOf } from './cluster-conf.js';
@@ -44,7 +45,7 @@ export async function convertConfig(
   const report = new Report();
   const refuse = (text: string): void =>
     report.problem('parse', { origin: { file: source.name, line: 0 }, key: '' }, text);
-  let content = await source.read(report);
+  let content = await contentOf(source, report);
   let format = to ?? 'corosync.conf';
   if ('root' in content && isOpenaisFile(content.root)) {
     content = { root: await convertedOpenaisSections(environment, content.root, nodes, report) };

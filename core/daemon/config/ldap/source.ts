@@ -6,7 +6,7 @@ import { messageOf } from '../../../base/errors.js';
 import type { Environment } from '../environment.js';
 import { ConfigError, type Report } from '../errors.js';
 import { isLoopback } from '../http.js';
-import type { ConfigSource, SourceContent } from '../sources/source.js';
+import type { ConfigSource, SourceContent, Watcher } from '../sources/source.js';
 import { parseInteger } from '../values.js';
 import { ldapAuthorities } from './authorities.js';
 import { clusterOfEntries, type DirectoryEntry } from './tree.js';
@@ -79,12 +79,12 @@ export class LdapSource implements ConfigSource {
     return { cluster: clusterOfEntries(entries, (dn) => this.nameOf(dn)) };
   }
 
-  watch(running: () => bigint, changed: () => void): () => void {
+  watch(changed: () => void, watcher: Pick<Watcher, 'version'>): () => void {
     let notified: bigint | undefined;
     const poll = async (): Promise<void> => {
       // A running node tolerates an unreachable server.
       const version = await this.version().catch(() => undefined);
-      if (version === undefined || version <= running() || version === notified) return;
+      if (version === undefined || version <= watcher.version() || version === notified) return;
       notified = version;
       changed();
     };

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { requireWritable } from '../../../base/config-source-name.js';
 import { messageOf } from '../../../base/errors.js';
 import type { CommandContext } from '../../../client/command/command-io.js';
 import { CommandError, failed, withControl } from '../../../client/command/context.js';
@@ -26,6 +27,11 @@ export async function editFile(
   const { configFile: name } = await withControl(context.daemon(), (control) => control.overview());
   if (name === EMBEDDED_SOURCE)
     throw failed('this node is embedded, and has no file: change the options of its program', 'CS_ERR_NOT_EXIST');
+  try {
+    requireWritable(name);
+  } catch (error) {
+    throw failed(messageOf(error));
+  }
   const send = (kind: 'push' | 'check', text: string, isForced: boolean): Promise<PushReply> =>
     ask({ kind, name, text: Buffer.from(text, 'latin1').toString('base64'), allowDown, force: isForced }, context);
   // Latin-1 keeps every byte.

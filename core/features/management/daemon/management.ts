@@ -1,3 +1,4 @@
+import { requireWritable } from '../../../base/config-source-name.js';
 import { loadConfig } from '../../../daemon/config/load.js';
 import type { ManageReplies, ManageRequest } from '../../../client/protocol/management.js';
 import { Refusal } from '../../../client/protocol/refusals.js';
@@ -92,6 +93,7 @@ class Management {
   }
 
   async manage(request: ManageRequest, gone: AbortSignal): Promise<ManageReplies[keyof ManageReplies]> {
+    if (request.kind !== 'ready' && request.kind !== 'progress') requireWritable(this.daemon.config.file);
     if (request.kind === 'tokens') return this.invitations.issue(request.count, request.lifetimeMs);
     if (request.kind === 'revoke') return { count: this.invitations.revoke() };
     if (request.kind === 'history') return { changes: (await this.config.history()).changes };

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { requireWritable } from '../../../base/config-source-name.js';
 import { attempt, messageOf } from '../../../base/errors.js';
 import type { Logger } from '../../../base/logger.js';
 import { ConfigText } from '../../../daemon/config/config-text.js';
@@ -151,6 +152,7 @@ export class NodeConfig implements ConfigWork {
   /** The file's text. Rejects if it has edits that the node does not run, which a change must neither spread nor apply. */
   async textInUse(command = 'chorale config push'): Promise<ConfigText> {
     const running = this.stored;
+    requireWritable(running.file);
     const text = new ConfigText(await this.file.read(), running.file);
     const { changes } = reloadConfig(running, (await this.load(text)).config);
     if (changes.length === 0) return text;
@@ -180,6 +182,7 @@ export class NodeConfig implements ConfigWork {
         throw new Error(`${file} cannot be replaced: ${messageOf(error)}; ${remedy}`);
       };
       try {
+        requireWritable(file);
         const { text, kept } = await this.changed(change);
         text.set('totem.config_version', version);
         await this.file.prepare(version, text.bytes).catch(unwritable);

@@ -7,7 +7,7 @@ import { type LoadedConfig, loadConfig } from '../../../daemon/config/load.js';
 import type { ClusterConfig, NodeConfig } from '../../../daemon/config/model.js';
 import { discoversNodes } from '../../../daemon/config/nodes.js';
 import { parseCorosyncConf } from '../../../daemon/config/parser.js';
-import { isXml } from '../../../daemon/config/sources/file.js';
+import { isXml } from '../../../daemon/config/sources/content.js';
 import type { ConfigSource } from '../../../daemon/config/sources/source.js';
 
 /** The id of every user and group but root. */

@@ -8,6 +8,7 @@ import type { DocumentNode } from '../../../../core/daemon/config/cluster-conf/d
 import { effectiveSettings } from '../../../../core/daemon/config/effective.js';
 import { ConfigError, Report } from '../../../../core/daemon/config/errors.js';
 import { reloadConfig } from '../../../../core/daemon/config/reload.js';
+import { contentOf } from '../../../../core/daemon/config/sources/content.js';
 import { FileSource } from '../../../../core/daemon/config/sources/file.js';
 import { sectionsOf as readSections } from '../../../../core/daemon/config/sources/sections.js';
 import { RUN_SEED, times } from '../../../support/effort.js';
@@ -378,7 +379,7 @@ describe('cluster.conf as people save it', () => {
     await writeFile(path, content);
     const report = new Report();
     const host = fakeHost();
-    const root = await readSections(await new FileSource(path, host).read(report), host, report);
+    const root = await readSections(await contentOf(new FileSource(path, host), report), host, report);
     return [keyOf(root, 'totem.cluster_name'), report.warnings];
   };
   const refusal = (content: string): Promise<string> =>

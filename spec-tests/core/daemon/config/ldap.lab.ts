@@ -165,10 +165,9 @@ describe('a directory as the source of a configuration', () => {
     let running = 4n;
     const told: bigint[] = [];
     let tell: () => void = () => undefined;
-    const stop = source(`${directory.url}/cn=exported,${BASE}`, {}, 10).watch(
-      () => running,
-      () => (told.push(running), tell()),
-    );
+    const stop = source(`${directory.url}/cn=exported,${BASE}`, {}, 10).watch(() => (told.push(running), tell()), {
+      version: () => running,
+    });
     const next = (): Promise<void> => new Promise((resolve) => (tell = resolve));
     for (const version of ['5', '6']) {
       const changed = next();
