@@ -15,9 +15,11 @@ export async function currentIndices(host: PluginHost, waitMs = 0): Promise<Curr
   const durable = host.services.filter((service) => service.durability !== undefined && !isUnfounded(service));
   const results = await Promise.all(durable.map((service) => currentIndex(service, waitMs)));
   // A node that is new or was absent may have learned of these only during the wait.
-  for (const service of host.runningEngine(DEPLOYMENT_STORE)?.deployedNames ?? [])
-    if (!results.some((result) => result.service === service))
+  for (const service of host.runningEngine(DEPLOYMENT_STORE)?.deployedNames ?? []) {
+    const isInMemory = host.service(service) !== undefined && host.service(service)!.durability === undefined;
+    if (!isInMemory && !results.some((result) => result.service === service))
       results.push({ service, reason: 'it is deployed, but this node has not loaded it yet' });
+  }
   const services = results.filter((result) => 'index' in result);
   const missing = results.filter((result) => 'reason' in result);
   if (missing.length === 0 || (waitMs > 0 && services.length > 0)) return { services, missing };

@@ -15,6 +15,7 @@ export interface CodeOwner {
 /** The engine that a switch has replaced. It returns if the new one fails before it has served. */
 export interface Predecessor {
   readonly request: LoadRequest;
+  readonly supersededBy: number | undefined;
   readonly localRecords: readonly Uint8Array[];
 }
 
@@ -73,7 +74,6 @@ export class CodeSwitch implements PluginCode {
   }
 
   served(): void {
-    if (!this.hasServed && this.request.code !== undefined) this.storeRevision(this.revision);
     this.hasServed = true;
     this.predecessor = undefined;
   }
@@ -82,13 +82,11 @@ export class CodeSwitch implements PluginCode {
     this.owner.switchLater(this);
   }
 
-  /** The files of the `service` section count again from the next engine on. */
-  forgetDeployment(): void {
-    this.storeRevision(0);
-  }
-
-  /** A starting daemon loads its `service` sections before it knows the deployments, and their older code must not serve meanwhile. */
-  private storeRevision(revision: number): void {
+  /**
+   * Stores the deployment that supersedes the plugin's files, or 0. A starting daemon loads its `service` sections before it knows the
+   * deployments, and their older code must not serve meanwhile.
+   */
+  supersedeFiles(revision: number): void {
     this.store.save(this.key, new TextEncoder().encode(`${revision}\n`));
   }
 

@@ -67,7 +67,7 @@ export class CodeSwitches implements CodeOwner {
     const code = service.code!;
     if (code.offer?.code !== undefined) this.offer(name, undefined);
     if (code.supersededBy === undefined) return void (code.revision = 0);
-    code.forgetDeployment();
+    code.supersedeFiles(0);
     this.replace(service, this.host.requestOf(name), []);
   }
 
@@ -94,7 +94,11 @@ export class CodeSwitches implements CodeOwner {
         code.rejected = { ...codeNameOf(offer), problem: `localSnapshot of the old code: ${messageOf(error)}` };
         return this.offer(code.name, undefined);
       }
-      this.replace(service, offer, localRecords, { request: this.host.requestOf(code.name), localRecords });
+      this.replace(service, offer, localRecords, {
+        request: this.host.requestOf(code.name),
+        supersededBy: code.supersededBy,
+        localRecords,
+      });
     });
   }
 
@@ -103,6 +107,7 @@ export class CodeSwitches implements CodeOwner {
     const predecessor = code?.predecessor;
     if (predecessor === undefined) return;
     this.later(code!, 0, (service) => {
+      if (predecessor.request.code === undefined) code!.supersedeFiles(predecessor.supersededBy ?? 0);
       this.replace(service, predecessor.request, predecessor.localRecords);
       this.reject(this.host.service(service.name)!, { ...code!.running, problem: failure! });
     });

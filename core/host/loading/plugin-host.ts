@@ -521,6 +521,7 @@ export class PluginHost {
     const { service } = instance;
     this.loaded.set(service.name, instance);
     if (instance.origin !== undefined) ModuleOrigin.of(service.plugin)?.attach(instance.origin);
+    if (instance.request.code !== undefined) service.code?.supersedeFiles(instance.request.code.revision);
     if (this.started) service.awaitRing();
     this.node.router.attach(service);
     if (service.hasClients) this.hub.register(service);

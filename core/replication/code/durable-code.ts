@@ -61,7 +61,7 @@ export class DurableCode<S> {
     const { closing, code } = choice;
     return {
       ...outcome,
-      start: { ...outcome.start, code: (closing ?? code!).id, ...(closing && { isClosing: true }) },
+      start: { ...outcome.start, code: (closing ?? code!).id, ...(closing && { nextCode: code!.id }) },
     };
   }
 
@@ -73,7 +73,7 @@ export class DurableCode<S> {
   /** The first entry of the epoch is applied. */
   epochServes({ start }: Plan): void {
     const { machine, context } = this.copy;
-    if (start.isClosing !== true) return machine.isForeign ? undefined : this.code.served();
+    if (start.nextCode === undefined) return machine.isForeign ? undefined : this.code.served();
     if (!this.isSwitching || this.isSaving) return;
     if (machine.isForeign) return this.end();
     this.isSaving = true;

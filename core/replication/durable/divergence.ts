@@ -117,7 +117,7 @@ export class Divergence<S> {
 
   /** Call it periodically while the epoch serves. */
   proceed(): void {
-    if (this.plan?.start.isClosing === true) return;
+    if (this.plan?.start.nextCode !== undefined) return;
     if (this.copy.machine.isForeign && this.repairing === undefined) this.replaceForeign();
     else if (this.takesPart) this.comparisons?.requestIfDue();
     else if (this.repairing !== undefined && this.transfer === undefined) this.fetch();

@@ -236,11 +236,12 @@ export class DurableMode<S> implements ReplicationMode {
     return this.operations.refusal('operations', operationOf(header));
   }
 
-  private service({ quorum }: PluginContext, operations: Operations): DurableService<S> {
+  private service({ quorum, code }: PluginContext, operations: Operations): DurableService<S> {
     const { engine, timekeeper } = this;
     const { expiries } = timekeeper;
     return {
       ...engine,
+      code: code?.running.id,
       expiries,
       timekeeper,
       operations,

@@ -51,7 +51,8 @@ export class Operations implements AgreedOperations {
     const hasAll = ({ operations, calls }: Code): boolean =>
       this.own.operations.every((id) => operations.includes(id)) && this.own.calls.every((id) => calls.includes(id));
     this.nodes = nodes;
-    this.others = areAlike ? [] : nodes.filter(({ code }) => code !== undefined && !hasAll(code));
+    // An absent node of release 0.7.0 would apply them.
+    this.others = nodes.filter(({ code }) => code !== undefined && !hasAll(code) && !(areAlike && code.keepsOrder));
   }
 
   isOnlyOn(node: number, call: number): boolean {

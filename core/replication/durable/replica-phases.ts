@@ -271,7 +271,7 @@ export class ReplicaPhases<S> implements PhaseControl<S> {
     this.phase = { name: 'serving', epoch };
     epochLease.committed(epoch.plan, rounds.ringMembers);
     // In both cases another epoch follows, and the requests wait for that.
-    if (epoch.plan.start.isClosing === true || copy.machine.isForeign) {
+    if (epoch.plan.start.nextCode !== undefined || copy.machine.isForeign) {
       proposals.unsent();
       divergence.proceed();
       return code!.epochServes(epoch.plan);

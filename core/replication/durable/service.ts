@@ -14,6 +14,8 @@ export interface DurableService<S> extends Pick<
   EnginePort<S>,
   'id' | 'name' | 'run' | 'generation' | 'announcement' | 'participants' | 'stage' | 'load'
 > {
+  /** The id of a plugin's code. */
+  readonly code: string | undefined;
   readonly expiries: DurableExpiries;
   readonly timekeeper: Timekeeper;
   readonly operations: Operations;

@@ -1,3 +1,4 @@
+import { rethrowViolation } from '../../base/invariant.js';
 import { SnapshotContent, migratedHeader } from '../../migrations/snapshots/header.js';
 import { StagedDeadlines } from '../deadlines/durable-expiries.js';
 import { wholeRecords } from '../snapshot-chunks.js';
@@ -8,6 +9,8 @@ import type { DurableService } from './service.js';
 export class StagedSnapshot<S> {
   readonly state: S;
   readonly deadlines = new StagedDeadlines();
+  /** The exception with which this code has refused a foreign snapshot. Another member's snapshot will usually replace it. */
+  failure: { readonly error: unknown } | undefined;
   private readonly content: SnapshotContent;
   private stored: SnapshotHeader | undefined;
   /** The beginning of a record that continues in the next part. */
@@ -23,6 +26,13 @@ export class StagedSnapshot<S> {
     return this.stored && migratedHeader(this.stored, this.content);
   }
 
+  /** Other code has written it, and has not passed it to this one in a switch. This code may drop a part of it. */
+  get isForeign(): boolean {
+    const { code, nextCode } = this.stored?.start ?? {};
+    const own = this.service.code;
+    return own !== undefined && code !== undefined && code !== own && nextCode !== own;
+  }
+
   loadPart(part: Part): void {
     for (const record of wholeRecords(part, this.pieces)) this.load(record);
   }
@@ -31,6 +41,16 @@ export class StagedSnapshot<S> {
     if (this.stored === undefined) return void (this.stored = SnapshotHeader.decode(record));
     this.content.add(record);
     if (this.deadlines.length < this.stored.deadlines) this.deadlines.push(this.service.expiries.read(record));
-    else this.service.load(this.state, record);
+    else if (this.failure === undefined) this.loadRecord(record);
+  }
+
+  private loadRecord(record: Uint8Array): void {
+    try {
+      this.service.load(this.state, record);
+    } catch (error) {
+      rethrowViolation(error);
+      if (!this.isForeign) throw error;
+      this.failure = { error };
+    }
   }
 }

@@ -98,10 +98,8 @@ export class StateMachine<S> implements CurrentEntry {
   /** Callers that need the state at the end of that entry. */
   private readonly afterEntry: (() => void)[] = [];
   private entry: Uint8Array = new Uint8Array(0);
-  /** The id of a plugin's code. */
-  private readonly code: string | undefined;
-  /** Creates the error of the first entry that has thrown in a foreign state. */
-  private foreignFailure: (() => Error) | undefined;
+  /** Creates the error of the first record or entry that has thrown in a foreign state. */
+  private foreignFailure: (() => unknown) | undefined;
   private readonly turns: Turns;
   private readonly task: TurnTask;
   private readonly pause: Timer;
@@ -110,7 +108,7 @@ export class StateMachine<S> implements CurrentEntry {
     private readonly service: DurableService<S>,
     private readonly log: DurableLog,
     private readonly nodeId: number,
-    context: Pick<PluginContext, 'clock' | 'turns' | 'code'>,
+    context: Pick<PluginContext, 'clock' | 'turns'>,
     private readonly listener: StateMachineListener & {
       mayCompact(): boolean;
       pauseMs(): number;
@@ -119,7 +117,6 @@ export class StateMachine<S> implements CurrentEntry {
     },
   ) {
     const turns = (this.turns = turnsOf(context));
-    this.code = context.code?.running.id;
     this.unfinished = new StepSequence((steps) => turns.advance(steps));
     this.task = turns.task(() => this.step());
     this.pause = context.clock.timer(() => this.task.run());
@@ -254,18 +251,18 @@ export class StateMachine<S> implements CurrentEntry {
   }
 
   /** Replaces the state with a snapshot at `index`. Those who wait for a snapshot get one of the new state. */
-  install({ header, state, deadlines }: StagedSnapshot<S>, index: number): void {
+  install({ header, state, deadlines, isForeign, failure }: StagedSnapshot<S>, index: number): void {
     const waiting = this.copying?.waiting ?? [];
     this.unfinished.clear();
     this.copying = undefined;
     const { stopped, ...rest } = header!;
-    this.header = rest;
-    this.foreignFailure = undefined;
+    this.header = { ...rest, ...(isForeign && { isForeign }) };
+    this.foreignFailure = failure && (() => failure.error);
     this.stopped ??= stopped;
     this.start = header!.start && checkedStart(header!.start);
     this.applied = this.committed = index;
     this.replaced = true;
-    if (this.start !== undefined) this.service.operations.epochBegan(this.nodes, this.start.code !== undefined);
+    if (this.start !== undefined) this.service.operations.epochBegan(this.nodes, Boolean(this.start.code));
     this.service.expiries.install(header!.time, deadlines, this.start?.members.map(({ node }) => node) ?? []);
     this.reportPosition(() => this.service.replace(state, this.start));
     for (const done of waiting) this.capture(done);
@@ -423,7 +420,7 @@ export class StateMachine<S> implements CurrentEntry {
     header.absent = absentNodes(start, this.nodes);
     if (start.first && this.start !== undefined) header.origin = this.origin;
     this.start = start;
-    this.service.operations.epochBegan(this.nodes, start.code !== undefined);
+    this.service.operations.epochBegan(this.nodes, Boolean(start.code));
     header.revisionOffset = Math.max(header.revisionOffset, start.minRevision - this.applied);
     header.generation = Math.max(header.generation, start.generation);
     header.epochs = [...header.epochs, this.position].slice(-MAX_EPOCHS);
@@ -433,7 +430,7 @@ export class StateMachine<S> implements CurrentEntry {
     );
     this.agreeOnOrder(start);
     // The members of a closing epoch run different code.
-    if (start.isClosing === true) return;
+    if (start.nextCode !== undefined) return;
     this.noteCode();
     this.replaced = false;
     this.service.begin(start, this.revision, replaced);
@@ -441,7 +438,8 @@ export class StateMachine<S> implements CurrentEntry {
 
   private noteCode(): void {
     const code = this.start?.code;
-    if (code !== this.code && code !== undefined && this.code !== undefined) this.header.isForeign = true;
+    const own = this.service.code;
+    if (code !== own && code !== undefined && own !== undefined) this.header.isForeign = true;
   }
 
   /**

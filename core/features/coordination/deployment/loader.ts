@@ -155,7 +155,7 @@ export class Loader {
 
   private unload(name: string): void {
     this.services.delete(name);
-    this.host.service(name)!.code?.forgetDeployment();
+    this.host.service(name)!.code?.supersedeFiles(0);
     this.host.exchange([name], [], 'was removed');
   }
 

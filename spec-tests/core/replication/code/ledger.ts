@@ -26,6 +26,8 @@ export type Entry = readonly [id: string, version: number];
 export interface LedgerOptions {
   /** The hook that throws. */
   readonly fails?: 'load' | 'activated';
+  /** `load` refuses the records that versions below this one have written. */
+  readonly oldestFormat?: number;
   /** Makes a snapshot too large for the ring's synchronization. */
   readonly padding?: number;
 }
@@ -41,15 +43,15 @@ export const DEFER = ordered(3, jsonCodec<string>(), jsonCodec<null>());
 export const COUNT = local(4, jsonCodec<null>(), jsonCodec<number>());
 const SESSION_ADD = change(8, ADD.request, ADD.reply);
 const SESSION_LIST = read(9, LIST.request, LIST.reply);
-const entry = jsonCodec<readonly [...Entry, padding?: string]>();
+const entry = jsonCodec<readonly [...Entry, format: number, padding: string]>();
 
-function partOf(version: number, { fails, padding = 0 }: LedgerOptions) {
+function partOf(version: number, { fails, padding = 0, oldestFormat = 0 }: LedgerOptions) {
   return {
     stage: (): Entry[] => [],
-    snapshot: (state: Entry[]) => state.map((one) => entry.encode([...one, ' '.repeat(padding)])),
+    snapshot: (state: Entry[]) => state.map((one) => entry.encode([...one, version, ' '.repeat(padding)])),
     load: (stage: Entry[], record: Uint8Array): void => {
-      if (fails === 'load') throw new Error('an unknown format');
-      const [id, by] = entry.decode(record);
+      const [id, by, format] = entry.decode(record);
+      if (fails === 'load' || format < oldestFormat) throw new Error('an unknown format');
       stage.push([id, by]);
     },
     add: (state: Entry[], id: string): number => (state.push([id, version]), version),

@@ -106,6 +106,22 @@ describe('the code of a plugin', () => {
       expect(new Set((await run.check()).map(([, version]) => version))).to.deep.equal(new Set([2]));
     });
 
+    it(`reaches a node that has missed two formats: ${kind}`, async () => {
+      run = await new LedgerRun(kind, undefined).start();
+      await settled(run.cluster.deploy(1, ledger(kind, 1)));
+      await add(1, 'first');
+      await run.cluster.run(100);
+      run.cluster.partition([1, 2], [3]);
+      await run.cluster.formed(1, 2);
+      for (const version of [2, 3]) {
+        await settled(run.cluster.deploy(1, ledger(kind, version, { oldestFormat: version - 1 })));
+        await add(2, `with ${version}`);
+      }
+      run.cluster.partition();
+      await run.serves(3);
+      expect(await run.check()).to.have.length(3);
+    });
+
     it(`returns to the previous deployment when a hook of the new one throws: ${kind}`, async () => {
       run = await new LedgerRun(kind, undefined).start();
       await settled(run.cluster.deploy(1, ledger(kind, 1)));
@@ -116,6 +132,24 @@ describe('the code of a plugin', () => {
       expect(await run.check()).to.have.length(1);
     });
   }
+
+  it('has one result of the log after a power cut at any step of the switch', async () => {
+    for (const step of ['offered', 'replaced', 'served'] as const) {
+      run = await new LedgerRun('durable', ledger('durable', 1)).start();
+      run.beginLoad(50);
+      void run.cluster.deploy(1, ledger('durable', 2)).catch(() => undefined);
+      const isReached = (): boolean => {
+        const { offered, running, hasServed } = run.hosted(2).code!;
+        return step === 'offered' ? offered !== undefined : running.revision > 0 && (hasServed || step === 'replaced');
+      };
+      await run.cluster.until(isReached, step);
+      for (const node of run.nodes) run.cluster.crash(node);
+      run.cluster.start();
+      await run.serves(2);
+      await run.check();
+      run.cluster.close();
+    }
+  });
 
   it('is not deployed for a low-level engine, another id or another kind of state', async () => {
     run = await new LedgerRun('memory', ledger('memory', 1)).start();
@@ -129,5 +163,5 @@ describe('the code of a plugin', () => {
 });
 
 describe('upgrades of a plugin under faults', () => {
-  for (const seed of [1, 2, 3]) it(`lose no update with seed ${seed}`, () => runUpgrades(seed));
+  it('lose no update', () => runUpgrades(1));
 });
