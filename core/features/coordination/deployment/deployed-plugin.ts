@@ -19,7 +19,7 @@ const REPEAT_MS = 1000;
 export class DeployedPlugin {
   /** The last revision that this node has loaded or offered, and why the host has refused it. */
   private tried: { readonly revision: number; readonly problem?: string } | undefined;
-  /** The revision that has found the plugin running from files. */
+  /** The revision that has found the plugin running from a `service` section, which it needs for no setting. */
   private replacedFile: number | undefined;
   private revertedAt = -Infinity;
 
@@ -62,7 +62,8 @@ export class DeployedPlugin {
     const isPending = hosted?.code?.offered?.revision === revision && hosted.state !== 'failed';
     if (this.tried?.revision === revision && (this.serves || isPending || this.problem !== undefined)) return;
     this.tried = { revision };
-    if (hosted !== undefined && !this.host.isDeployed(name)) this.replacedFile = revision;
+    const { isDeployed, settings = {} } = hosted === undefined ? { isDeployed: true } : this.host.requestOf(name);
+    if (!isDeployed && Object.keys(settings).length === 0) this.replacedFile = revision;
     try {
       const request = { ...requestFor(this.host, current, this.actions), code: { id: current.hash, revision } };
       if (hosted === undefined) this.host.load([request]);

@@ -20,7 +20,10 @@ export class PluginBundles {
     const load = async (file: string): Promise<Plugin> => {
       const plugin = await importPlugin(file, { directory: this.directory }).catch((error: unknown) => {
         const isOther = error instanceof PluginError && error.code === 'PLUGIN_NOT_A_PLUGIN';
-        throw new Error(isOther ? NO_SERVICE : messageOf(error).replaceAll(file, 'the bundle'), { cause: error });
+        throw new Error(
+          isOther ? NO_SERVICE : messageOf(error).replace(`${file}: `, '').replaceAll(file, 'in the bundle'),
+          { cause: error },
+        );
       });
       if (DEFINITION in plugin) throw new Error(NO_SERVICE);
       return plugin;
