@@ -30,9 +30,11 @@ export function serviceCode({ title, comment: text, id, name, schema, rpcs }: Se
 }
 
 function operation(
-  { name, id, factory, request, reply, isStream, isIdempotent }: RpcDeclaration,
+  { name, id, factory, request, reply, isStream, isIdempotent, isForClients }: RpcDeclaration,
   service: string,
 ): string {
+  if (factory === 'direct') return `$chorale.direct(${id}, ${request})`;
+  if (!isForClients) return `$chorale.rpc('${service}.${name}', $chorale.${factory}(${id}, ${request}))`;
   const declared = `$chorale.${factory}(${id}, ${request}, ${isStream ? '$chorale.Nothing' : reply})`;
   return isStream
     ? `$chorale.streamRpc('${service}.${name}', ${declared}, ${reply})`

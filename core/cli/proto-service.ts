@@ -7,6 +7,8 @@ import { ProtoError, snakeCase, type ProtoSource } from './proto-source.js';
 const KINDS: Readonly<Record<string, { readonly factory: string; readonly isForClients: boolean }>> = {
   ordered: { factory: 'ordered', isForClients: true },
   local: { factory: 'local', isForClients: true },
+  command: { factory: 'command', isForClients: false },
+  direct: { factory: 'direct', isForClients: false },
 };
 
 export interface RpcDeclaration {
@@ -73,6 +75,8 @@ function rpcOf(method: protobuf.Method, fileName: string): RpcDeclaration {
   if (!/^[a-z]/i.test(method.name)) throw bad('needs a name that begins with a letter');
   if (method.requestStream) throw bad('takes a stream, which is not supported; send each message in a call');
   if (isStream && !kind.isForClients) throw bad('returns a stream, which only a client can receive');
+  if (!kind.isForClients && method.resolvedResponseType!.fieldsArray.length > 0)
+    throw bad(`is sent by a node, which gets no reply; let it return google.protobuf.Empty`);
   // Event 0 is the completion of a call.
   if (!isWholeBelow(id, DESCRIBE.id) || (isStream && id === 0))
     throw bad(`has the number ${String(id)}; give one from ${isStream ? 1 : 0} to ${DESCRIBE.id - 1}`);

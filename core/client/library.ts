@@ -6,8 +6,8 @@
  */
 
 // Operations, shared by library and engine
-export { Nothing, jsonCodec, local, notice, ordered } from './protocol/operations.js';
-export type { Codec, Notice, Operation, OrderedOptions } from './protocol/operations.js';
+export { Nothing, command, direct, jsonCodec, local, notice, ordered } from './protocol/operations.js';
+export type { Codec, DirectMessage, Notice, Operation, OrderedOptions } from './protocol/operations.js';
 
 // The code that `chorale proto` generates from a service
 export { rpc, streamRpc } from './protocol/rpc.js';

@@ -20,6 +20,10 @@ export interface ReplicationMode extends Pick<SyncParticipant, 'syncInit' | 'syn
   readonly expiries: Expiries;
   readonly messages: readonly MessageReceiver[];
   readonly isTransferring: boolean;
+  /** The engine has been activated for the present membership, and its state is up to date. */
+  readonly isCurrent: boolean;
+  /** Its state differs from the others', so nothing that it derives from that may reach them. */
+  readonly hasDiverged: boolean;
   /** All requests of clients have to wait, also local ones. */
   readonly postponesRequests: boolean;
   /** The place where a postponed request waits. Default: the ring. */
@@ -45,6 +49,8 @@ export interface ReplicationMode extends Pick<SyncParticipant, 'syncInit' | 'syn
   survives?(operation: number, sequence: number, thrown: unknown): boolean;
   /** Throws an SaError if not even a local operation may read the state. */
   checkReadable?(): void;
+  /** A user's handler runs outside the total order, and may change the state by mistake. */
+  mayHaveChanged?(): void;
   /** Throws if a client's call of this ordered operation has to wait. */
   checkOrdered?(operation: number): void;
 }

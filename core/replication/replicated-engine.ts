@@ -19,15 +19,19 @@ import { oneStep, type Turns, type Steps } from '../base/turns.js';
 import { turnsOf } from '../host/turns/scheduler.js';
 import { SaError, type SaErrorName } from '../client/protocol/ais/error.js';
 import {
+  Nothing,
   callOf,
   refuseAsyncOperation,
   requestBody,
   viewed,
   type Codec,
+  type DirectMessage,
   type Notice,
   type Operation,
 } from '../client/protocol/operations.js';
 import { DESCRIBE, type Exactly } from '../client/protocol/rpc.js';
+import { DirectMessages, type SendOutcome } from './direct-messages/direct-messages.js';
+import { DIRECT_FN } from './direct-messages/wire.js';
 import { DURABLE, DurableMode } from './durable/mode.js';
 import {
   refusalOf,
@@ -89,6 +93,7 @@ interface OrderedHandler {
  *
  * - client operations (`serve`): ordered ones are multicast and applied by every node, local ones are applied at once;
  * - replies and notices to this node's clients (`reply`, `refuse`, `notify`), which do nothing on other nodes;
+ * - reliable messages to one node (`sendTo`, `serveDirect`);
  * - cleanup after lost clients and nodes (`ownersGone`);
  * - state transfer in synchronization (`snapshot`, `stage`, `load`, `merge`);
  * - deadlines that expire on all nodes at once (`expiries`, `expired`).
@@ -139,6 +144,9 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   readonly #movable = new MovableClients(() => this.ownersGone.length > 0);
   readonly #turns: Turns;
   readonly #isSafeByDefault: boolean;
+  /** Undefined until the engine serves a direct message. */
+  #direct: DirectMessages | undefined;
+  readonly #createDirect: () => DirectMessages;
   private readonly run: number;
   private readonly ordered: (OrderedHandler | undefined)[] = [];
   private readonly ownerNames = new OwnerNames();
@@ -178,6 +186,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.ring = this.#mode.ring;
     this.expiries = this.#mode.expiries;
     this.messages = this.#mode.messages;
+    this.#createDirect = () => new DirectMessages(context, ownPort, mode);
     const { schema } = identity;
     if (schema) this.answer(DESCRIBE.id, (owner, call) => this.#clients.reply({ owner, call }, DESCRIBE.reply, schema));
     context.code?.attach({
@@ -327,9 +336,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     operation: Operation<Q, R>,
     handle: (request: Q, context: OrderedContext) => R | typeof LATER,
   ): void {
-    if (operation.kind !== 'ordered') throw new Error(`operation ${operation.id} is local: use serveLocal`);
+    checkKind(operation, 'ordered');
     refuseAsyncOperation(operation, handle);
-    this.flowControlled.add(operation.id);
     this.#mode.served?.(operation.id);
     const { request } = operation;
     this.ordered[operation.id] = {
@@ -342,6 +350,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
         this.reply(context, operation, reply);
       },
     };
+    if (operation.isCommand) return this.#refuseClients(operation.id);
+    this.flowControlled.add(operation.id);
     this.answer(operation.id, (owner, call, body) => {
       this.#mode.checkOrdered?.(operation.id);
       // A malformed request is refused here, so that it is never multicast.
@@ -389,7 +399,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     handle: (request: Q, to: ReplyTo) => HandlerResult<R, Declared, Then>,
   ): void;
   protected serveLocal<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void {
-    if (operation.kind !== 'local') throw new Error(`operation ${operation.id} is ordered: use serve`);
+    checkKind(operation, 'local');
     refuseAsyncOperation(operation, handle);
     this.answer(operation.id, (owner, call, body) => {
       this.#mode.checkReadable?.();
@@ -397,6 +407,38 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       const reply = handle(operation.request.decode(body), this.#movable.watch(to, handle));
       if (reply !== LATER) this.reply(to, operation, synchronous(reply, 'the handler'));
     });
+  }
+
+  /**
+   * Serves a direct message: `handle` runs on the receiver of `sendTo`, outside the total order, and must not change the replicated
+   * state. Call this in the constructor.
+   */
+  protected serveDirect<Q>(message: DirectMessage<Q>, handle: (request: Q, sender: number) => Synchronous): void {
+    checkKind(message, 'direct');
+    refuseAsyncOperation({ ...message, reply: Nothing }, handle);
+    this.#refuseClients(message.id);
+    if (this.#direct === undefined) {
+      const { receive } = (this.#direct = this.#createDirect());
+      // Other engines have no further functions, and so no counters for them.
+      const unused = Array.from({ length: DIRECT_FN - this.messages.length }, () => () => undefined);
+      Object.assign(this, { messages: [...this.messages, ...unused, receive] });
+    }
+    this.#direct.serve(message, handle);
+  }
+
+  /**
+   * Sends a direct message to one of the `participants`, which handles this node's messages in order, and each at most once. `done`
+   * gets the outcome later. Returns false if much is queued for that node: wait for this `done` before sending more.
+   */
+  protected sendTo<Q>(
+    node: number,
+    message: DirectMessage<Q>,
+    request: NoInfer<Q>,
+    done?: (outcome: SendOutcome) => Synchronous,
+  ): boolean {
+    if (message.kind !== 'direct' || this.#direct?.serves(message.id) !== true)
+      throw new Error(`sendTo needs a message that is declared with direct() and served with serveDirect`);
+    return this.#direct.send(node, message, request, done);
   }
 
   /** Answers a call, if its client is connected to this node. Each call is answered once. */
@@ -425,6 +467,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   /** Multicasts an ordered operation on this node's own behalf, as soon as possible. No reply is sent. */
   protected command<Q>(operation: Operation<Q, unknown> & Exactly<'request', Q>, request: Q): void {
+    if ((operation.kind as string) === 'direct') throw new Error(`operation ${operation.id} is direct: use sendTo`);
     const body = operation.request.encode(request);
     this.writeHeader(operation.id, 0, 0);
     this.#mode.originate('OPERATION', concat([this.header, body]), this.#guaranteeOf(operation));
@@ -435,6 +478,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * if nothing can be sent now, and the caller must retry later.
    */
   protected askFor<Q>(operation: Operation<Q, unknown>, request: Q, owner: OwnerId, call = NO_CALL): boolean {
+    if (operation.isCommand) throw new Error(`operation ${operation.id} is a command: use command`);
     if (!this.#clients.byOwner.has(owner) || this.ring.synchronizing || !this.#mode.takesChanges) return false;
     return this.send(operation, call, owner, operation.request.encode(request));
   }
@@ -493,6 +537,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   stop(): void;
   stop(): Synchronous;
   stop(): void {
+    this.#direct?.stop();
     this.#mode.stop(Gone.encode({ run: this.run }));
   }
 
@@ -503,6 +548,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void;
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): Synchronous;
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
+    this.#direct?.ringBegins(members, ringId);
     this.#mode.syncInit(transitional, members, ringId);
   }
 
@@ -549,12 +595,19 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   #admit(activation: Activation): void {
     const { participants } = activation;
     this.participants = participants;
+    this.#direct?.wake();
     this.#ownersGone(
       cached((owner) => participants.get(nodeOfOwner(owner))?.run !== runOfOwner(owner)),
       true,
     );
     // `ownersGone` may go on in steps.
     this.#turns.inOrder(oneStep(() => synchronous(this.activated?.(activation), 'activated')));
+  }
+
+  #refuseClients(id: number): void {
+    this.answer(id, () => {
+      throw new SaError('ERR_ACCESS', `operation ${id} of service ${this.name} is for nodes only`);
+    });
   }
 
   private answer(id: number, handle: (owner: OwnerId, call: number, body: Uint8Array) => void): void {
@@ -601,6 +654,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       return true;
     }
     this.participants = new Map([...this.participants].filter(([node]) => node !== sender));
+    this.#direct?.wake();
     this.#ownersGone((owner) => nodeOfOwner(owner) === sender, false);
     this.#turns.inOrder(oneStep(() => synchronous(this.nodeStopped?.(sender), 'nodeStopped')));
     return true;
@@ -635,7 +689,10 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       defersMessages: () => (this as ServiceEngine).defersMessages === true,
       state: () => this.state,
       participants: () => this.participants,
-      assign: (members) => void Object.assign(this, members),
+      assign: (members) => {
+        Object.assign(this, members);
+        this.#direct?.wake();
+      },
       guaranteeOf: (operation) => this.ordered[operation]?.guarantee,
       rank: () => this.expiryRank?.() ?? [...this.participants.keys()].indexOf(this.nodeId),
       announce: (key, stamp) => this.#mode.originate('EXPIRED', Expired.encode({ key, stamp })),
@@ -671,6 +728,15 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 }
 
 const nothing = new Uint8Array(0);
+
+const SERVE_METHODS = { ordered: 'serve', local: 'serveLocal', direct: 'serveDirect' };
+
+function checkKind(
+  { id, kind }: Pick<Operation<unknown, unknown> | DirectMessage<unknown>, 'id' | 'kind'>,
+  expected: typeof kind,
+): void {
+  if (kind !== expected) throw new Error(`operation ${id} is ${kind}: use ${SERVE_METHODS[kind]}`);
+}
 
 function validate<Q>(operation: Operation<Q, unknown>, request: Q): void {
   try {

@@ -81,6 +81,8 @@ export interface Operation<Q, R> {
   readonly safe?: boolean;
   /** Byte fields of the request are not copied, so the handler must copy what it keeps. For operations with much data. */
   readonly inPlace?: boolean;
+  /** For an ordered operation: only an engine can send it. A client's call fails with ERR_ACCESS. */
+  readonly isCommand?: true;
   /** For an ordered operation: runs on the client's node before the request is multicast or logged, and throws to refuse it. */
   validate?(request: Q): Synchronous;
 }
@@ -113,6 +115,25 @@ export function local<Q, R>(
 ): Operation<Q, R> & { readonly isLocal?: true } {
   // `isLocal` and `isOrdered` exist only in the types, by which each `serve` method refuses the other kind.
   return { id, kind: 'local', request, reply };
+}
+
+/** Declares an ordered operation that no client may call. An engine sends it with its method `command`. */
+export function command<Q>(id: number, request: Codec<Q>): Operation<Q, Nothing> & { readonly isOrdered?: true } {
+  return { ...ordered(id, request, Nothing), isCommand: true };
+}
+
+/** A message from an engine to that of one node. It shares the ids of the service's operations. */
+export interface DirectMessage<Q> {
+  readonly id: number;
+  readonly kind: 'direct';
+  readonly request: Codec<Q>;
+  /** Exists only in types, so that a message that lacks a field does not compile. */
+  readonly requestType?: (message: Q) => Q;
+}
+
+/** Declares a message that an engine sends with `sendTo`, and handles with `serveDirect`. No client can send it. */
+export function direct<Q>(id: number, request: Codec<Q>): DirectMessage<Q> {
+  return { id, kind: 'direct', request };
 }
 
 /** @internal Throws if the handler of an operation, its `validate` or one of its codecs is async. */

@@ -102,6 +102,14 @@ export class DurableMode<S> implements ReplicationMode {
     return this.replica.requests.takesChanges;
   }
 
+  get isCurrent(): boolean {
+    return this.replica.phases.isServing;
+  }
+
+  get hasDiverged(): boolean {
+    return this.replica.divergenceText !== undefined;
+  }
+
   /** @internal */
   get readRoom(): ReadRoom | undefined {
     return this.replica.causal?.readRoom;

@@ -27,7 +27,7 @@ export const Fn = {
   PART: 12,
   /** The epoch, the sender's last index, and the next leader as a u32. Only the direct path sends this and the later ones. */
   LEAD: 13,
-  /** See direct/links.ts. */
+  /** See ../links/links.ts. */
   DATAGRAM: 14,
   /** See direct/entry-copies.ts. */
   COPY: 15,

@@ -69,6 +69,7 @@ export { collectRecords } from '../../replication/records.js';
 export { nodeOfOwner, openKey, runOfOwner } from '../../replication/owner.js';
 export type { OwnerId } from '../../replication/owner.js';
 export { assertFromNode, assertPrivileged, isFromNode, isPrivileged } from '../../replication/access.js';
+export type { SendOutcome } from '../../replication/direct-messages/direct-messages.js';
 export { Expiries } from '../../replication/expiries.js';
 
 // Long work

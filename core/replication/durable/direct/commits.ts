@@ -3,8 +3,8 @@ import { Fifo } from '../../../base/fifo.js';
 import type { Voters } from '../messages.proto.js';
 import { quorumIndex } from '../voters.js';
 import { NO_LEADER, type LeaderChoice } from './leader-choice.js';
-import type { Links } from './links.js';
-import { encode } from './messages.js';
+import type { Links } from '../../links/links.js';
+import { encode, type Message } from './messages.js';
 
 /** After this many commits that the leader's own clients have each followed with an entry within `STREAK_GAP_MS`, it expects another. */
 const STREAK = 8;
@@ -31,7 +31,7 @@ export class Commits {
     private readonly nodeId: number,
     private readonly clock: Pick<Clock, 'now'>,
     private readonly voters: Voters,
-    private readonly links: Links,
+    private readonly links: Links<Message>,
     private readonly choice: Pick<LeaderChoice, 'areAllClose'>,
     private readonly advanced: () => void,
   ) {}

@@ -8,9 +8,9 @@ import { Commits } from './commits.js';
 import { EntryCopies } from './entry-copies.js';
 import { Forwarder } from './forwarder.js';
 import { LeaderChoice, NO_LEADER } from './leader-choice.js';
-import { Links } from './links.js';
+import { Links } from '../../links/links.js';
 import { LogOrder, type Held } from './log-order.js';
-import { Kind, encode, type CausalMessage, type Message } from './messages.js';
+import { Kind, PROTOCOL, encode, type CausalMessage, type Message } from './messages.js';
 import { ReadIndex } from './read-index.js';
 import { StampedLinks } from './stamped-links.js';
 
@@ -25,7 +25,7 @@ export class DirectPath<S> {
   readonly forwarder: Forwarder;
   readonly commits: Commits;
   readonly readIndex: ReadIndex;
-  readonly links: Links;
+  readonly links: Links<Message>;
   readonly copies: EntryCopies<S> | undefined;
   private readonly causal: CausalLog;
   private readonly stamped: StampedLinks;
@@ -46,7 +46,7 @@ export class DirectPath<S> {
   ) {
     const { plan } = epoch;
     const members = plan.start.members.map(({ node }) => node);
-    const links = (this.links = new Links(context, plan.epoch, members, (message, sender) =>
+    const links = (this.links = new Links(context, PROTOCOL, plan.epoch, members, (message, sender) =>
       this.receive(message, sender),
     ));
     this.choice = new LeaderChoice(context, epoch, links);

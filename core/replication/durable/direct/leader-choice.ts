@@ -2,8 +2,8 @@ import type { Timer } from '../../../base/clock.js';
 import type { EpochContext } from '../epoch.js';
 import type { EpochView } from '../epoch-view.js';
 import { isQuorum, votesOf, type Nodes } from '../voters.js';
-import type { Links, Peer } from './links.js';
-import { encode } from './messages.js';
+import type { Links, Peer } from '../../links/links.js';
+import { encode, type Message } from './messages.js';
 
 /** The leader of a term in which the ring orders the entries. */
 export const NO_LEADER = 0;
@@ -46,7 +46,7 @@ export class LeaderChoice {
   constructor(
     private readonly context: Pick<EpochContext<unknown>, 'nodeId' | 'clock'>,
     private readonly epoch: EpochView,
-    private readonly links: Links,
+    private readonly links: Links<Message>,
   ) {
     this.timer = context.clock.timer(() => this.probe());
   }

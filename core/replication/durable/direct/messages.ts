@@ -1,6 +1,7 @@
 import { setU32, u32At } from '../../../base/bytes.js';
 import { Slab } from '../../../base/slab.js';
-import { doubleAt, setDouble } from '../wire.js';
+import type { LinkProtocol } from '../../links/links.js';
+import { Fn, doubleAt, setDouble } from '../wire.js';
 
 /**
  * The messages between two members. A term is the time in which one leader orders the entries of an epoch. A write takes the steps
@@ -69,7 +70,7 @@ export type Message = Probe | CausalMessage | StampMessage | Stored | Committed 
 
 /** On the wire, every kind has the length of its body as a u32, its kind as a u8, two doubles and the body. */
 const Field = { LENGTH: 0, KIND: 4, FIRST: 5, SECOND: 13, BODY: 21 } as const;
-export const NO_BYTES: Uint8Array = new Uint8Array(0);
+const NO_BYTES: Uint8Array = new Uint8Array(0);
 const slab = new Slab();
 
 /** These take the fields singly, so that sending allocates no message object. */
@@ -98,22 +99,13 @@ function bytesOf(kind: number, first = 0, second = 0, body = NO_BYTES): Uint8Arr
   return bytes;
 }
 
-export function copyOf(bytes: Uint8Array): Uint8Array {
-  const copy = slab.allocate(bytes.length);
-  copy.set(bytes);
-  return copy;
-}
+export const PROTOCOL: LinkProtocol<Message> = { fn: Fn.DATAGRAM, lengthAt, decode };
 
-export function joined(parts: readonly Uint8Array[]): Uint8Array {
-  return parts.length === 1 ? parts[0]! : slab.concat(parts);
-}
-
-/** The length of the message at this offset, or a lower bound if its header is incomplete. */
-export function lengthAt(bytes: Uint8Array, at: number): number {
+function lengthAt(bytes: Uint8Array, at: number): number {
   return Field.BODY + (bytes.length - at < Field.BODY ? 0 : u32At(bytes, at + Field.LENGTH));
 }
 
-export function decode(bytes: Uint8Array, at = 0): Message {
+function decode(bytes: Uint8Array, at: number): Message {
   const length = lengthAt(bytes, at);
   const kind = bytes[at + Field.KIND] as Message['kind'];
   const first = doubleAt(bytes, at + Field.FIRST);

@@ -4,8 +4,8 @@ import type { Epoch, EpochContext } from '../epoch.js';
 import type { Voters } from '../messages.proto.js';
 import { isMajority, quorumIndex, type Nodes } from '../voters.js';
 import type { LeaderChoice } from './leader-choice.js';
-import type { Links, Peer } from './links.js';
-import { encode } from './messages.js';
+import type { Links, Peer } from '../../links/links.js';
+import { encode, type Message } from './messages.js';
 
 /** A read does not wait for the answers to an earlier question, but those within this time share one. */
 const MIN_INTERVAL_MS = 1;
@@ -42,7 +42,7 @@ export class ReadIndex {
   constructor(
     private readonly context: Pick<EpochContext<unknown>, 'nodeId' | 'clock' | 'reads'>,
     private readonly epoch: Pick<Epoch<unknown>, 'plan' | 'lastIndex' | 'announcedIndex' | 'knownCommit'>,
-    private readonly links: Links,
+    private readonly links: Links<Message>,
     private readonly choice: LeaderChoice,
   ) {
     const { voters, members } = epoch.plan.start;

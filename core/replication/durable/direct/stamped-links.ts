@@ -1,8 +1,8 @@
 import { Fifo } from '../../../base/fifo.js';
 import type { CausalLog } from '../../../host/causal/causal-log.js';
 import { decodePositions, encodePositions, merged, type Stamp } from '../../../host/causal/stamp.js';
-import type { Links } from './links.js';
-import { Kind, encode, type CausalMessage, type StampMessage } from './messages.js';
+import type { Links } from '../../links/links.js';
+import { Kind, encode, type CausalMessage, type Message, type StampMessage } from './messages.js';
 
 interface Outgoing {
   readonly node: number;
@@ -26,7 +26,7 @@ export class StampedLinks {
 
   constructor(
     private readonly causal: CausalLog,
-    private readonly links: Links,
+    private readonly links: Links<Message>,
     private readonly deliver: (message: CausalMessage, sender: number, stamp: Stamp | undefined) => void,
   ) {
     this.retry = causal.retrying(() => this.proceed());

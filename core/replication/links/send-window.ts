@@ -1,4 +1,4 @@
-import { Fifo } from '../../../base/fifo.js';
+import { Fifo } from '../../base/fifo.js';
 import type { RoundTrips } from './round-trips.js';
 
 /** The first window has room for the longest entry of the direct path, which thus takes no further round trip. */

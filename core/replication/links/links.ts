@@ -1,9 +1,9 @@
-import { viewOf } from '../../../base/bytes.js';
-import type { Timer } from '../../../base/clock.js';
-import { MalformedMessage } from '../../../base/message-view.js';
-import type { EpochContext } from '../epoch.js';
-import { Fn } from '../wire.js';
-import { NO_BYTES, copyOf, decode, joined, lengthAt, type Message } from './messages.js';
+import { viewOf } from '../../base/bytes.js';
+import type { Clock, Timer } from '../../base/clock.js';
+import { MalformedMessage } from '../../base/message-view.js';
+import { Slab } from '../../base/slab.js';
+import type { Outbox } from '../../host/contract/outbox.js';
+import type { ServiceRing } from '../../host/contract/service-ring.js';
 import { RoundTrips } from './round-trips.js';
 import { SendWindow } from './send-window.js';
 
@@ -24,6 +24,27 @@ const MAX_FLUSH_BYTES = 1500;
 /** A copy is cheaper to read than a new DataView. */
 const receivedHeader = new Uint8Array(Field.PAYLOAD);
 const receivedView = viewOf(receivedHeader);
+
+const NO_BYTES = new Uint8Array(0);
+const slab = new Slab();
+
+/** The messages of a stream. */
+export interface LinkProtocol<Message> {
+  /** The ring function of its datagrams. */
+  readonly fn: number;
+  /** The length of the message at this offset, or a lower bound if its header is incomplete. */
+  lengthAt(bytes: Uint8Array, at: number): number;
+  decode(bytes: Uint8Array, at: number): Message;
+}
+
+export interface LinkContext {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly ring: Pick<ServiceRing, 'unicast'>;
+  readonly outbox: Outbox;
+  /** The datagrams that were repeated by unicast, and those that the ring has carried. */
+  readonly counters: { repairs: number; multicasts: number };
+}
 
 export interface Peer {
   readonly node: number;
@@ -52,8 +73,11 @@ class Link implements Peer {
   constructor(readonly node: number) {}
 }
 
-/** A reliable, ordered stream of messages to each member of an epoch. The ring carries it to a member that has fallen silent. */
-export class Links {
+/**
+ * A reliable, ordered stream of messages to each member of an epoch, which must end with its ring. The ring carries the stream to a
+ * member that has fallen silent. Each datagram begins with the epoch, as a double, and the caller drops those of other epochs.
+ */
+export class Links<Message> {
   /** This node's quorum time, which each datagram announces. */
   quorumMs = Infinity;
   /** The last entry that this node has queued for all members. Only a leader with `EntryCopies` sets it. */
@@ -71,7 +95,8 @@ export class Links {
   private readonly nextTurn: Timer;
 
   constructor(
-    private readonly context: Pick<EpochContext<unknown>, 'nodeId' | 'clock' | 'ring' | 'outbox' | 'counters'>,
+    private readonly context: LinkContext,
+    private readonly protocol: LinkProtocol<Message>,
     epoch: number,
     members: readonly number[],
     private readonly deliver: (message: Message, sender: number) => void,
@@ -81,7 +106,7 @@ export class Links {
     this.timer = context.clock.timer(() => this.expire());
     this.nextTurn = context.clock.timer(() => {
       this.isDeliveringOwn = true;
-      for (const message of this.own.splice(0)) deliver(decode(message), context.nodeId);
+      for (const message of this.own.splice(0)) deliver(protocol.decode(message, 0), context.nodeId);
       this.isDeliveringOwn = false;
       this.flush();
     });
@@ -155,6 +180,14 @@ export class Links {
     for (const link of this.links.values()) this.multicastBacklog(link);
   }
 
+  /** In place of `flush` on a ring without unicasts, where the size of a frame does not matter. */
+  flushWithoutUnicasts(): void {
+    for (const link of this.links.values()) {
+      if (link.queued.length > 0) this.addSegments(link, DATAGRAM_BYTES[0]! - Field.PAYLOAD, this.context.clock.now());
+      this.multicastBacklog(link);
+    }
+  }
+
   /** Like `flushToRing`, but waits until the links have carried all but a short rest. It replaces an earlier call. */
   drain(done: () => void, mayWait: boolean): void {
     this.drained = done;
@@ -174,7 +207,7 @@ export class Links {
     this.finishDrain();
     const number = receivedView.getFloat64(Field.NUMBER, true);
     if (number === 0) {
-      if (datagram.length > Field.PAYLOAD) this.deliver(decode(datagram, Field.PAYLOAD), sender);
+      if (datagram.length > Field.PAYLOAD) this.deliver(this.protocol.decode(datagram, Field.PAYLOAD), sender);
       return;
     }
     link.bytesSinceAck += datagram.length;
@@ -239,23 +272,27 @@ export class Links {
       bytes = joined(partial.splice(0));
     }
     for (let at = 0, end; at < bytes.length; at = end) {
-      end = at + lengthAt(bytes, at);
+      end = at + this.protocol.lengthAt(bytes, at);
       link.missingBytes = end - bytes.length;
       if (link.missingBytes > 0) partial.push(bytes.subarray(at));
-      else this.deliver(decode(bytes, at), link.node);
+      else this.deliver(this.protocol.decode(bytes, at), link.node);
     }
   }
 
   private transmit(link: Link): void {
-    const bytes = joined(link.queued);
     const now = this.context.clock.now();
     this.payloadBytes ||=
       (DATAGRAM_BYTES.find((size) => this.fits(new Uint8Array(size))) ?? DATAGRAM_BYTES.at(-1)!) - Field.PAYLOAD;
-    link.queued = [];
-    for (let at = 0; at < bytes.length; at += this.payloadBytes)
-      link.window.add(bytes.length <= this.payloadBytes ? bytes : bytes.subarray(at, at + this.payloadBytes), now);
-    link.window.completes(this.lastIndex);
+    this.addSegments(link, this.payloadBytes, now);
     this.sendWaiting(link, now);
+  }
+
+  private addSegments(link: Link, size: number, now: number): void {
+    const bytes = joined(link.queued);
+    link.queued = [];
+    for (let at = 0; at < bytes.length; at += size)
+      link.window.add(bytes.length <= size ? bytes : bytes.subarray(at, at + size), now);
+    link.window.completes(this.lastIndex);
   }
 
   private sendWaiting(link: Link, now: number): void {
@@ -283,11 +320,11 @@ export class Links {
   /** The ring checks a unicast to this node, and drops it. */
   private fits(datagram: Uint8Array): boolean {
     const { ring, nodeId } = this.context;
-    return ring.unicast?.(nodeId, Fn.DATAGRAM, datagram) === true;
+    return ring.unicast?.(nodeId, this.protocol.fn, datagram) === true;
   }
 
   private unicast(link: Link, number: number, payload: Uint8Array): void {
-    this.context.ring.unicast?.(link.node, Fn.DATAGRAM, this.fill(link, 0, number, payload));
+    this.context.ring.unicast?.(link.node, this.protocol.fn, this.fill(link, 0, number, payload));
     if (link.queued.length === 0) link.ackDueAt = Infinity;
     link.bytesSinceAck = 0;
     link.arrivedAt = -Infinity;
@@ -296,7 +333,7 @@ export class Links {
   private multicastBacklog(link: Link): void {
     for (const { number, payload } of link.window.takeAll()) {
       this.context.counters.multicasts++;
-      this.context.outbox.send(Fn.DATAGRAM, this.fill(link, link.node, number, payload).slice());
+      this.context.outbox.send(this.protocol.fn, this.fill(link, link.node, number, payload).slice());
     }
   }
 
@@ -336,4 +373,14 @@ export class Links {
     }
     this.finishDrain();
   }
+}
+
+function copyOf(bytes: Uint8Array): Uint8Array {
+  const copy = slab.allocate(bytes.length);
+  copy.set(bytes);
+  return copy;
+}
+
+function joined(parts: readonly Uint8Array[]): Uint8Array {
+  return parts.length === 1 ? parts[0]! : slab.concat(parts);
 }

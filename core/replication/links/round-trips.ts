@@ -1,4 +1,4 @@
-import { RetransmissionTimeout } from '../../retransmission-timeout.js';
+import { RetransmissionTimeout } from '../retransmission-timeout.js';
 
 const MARGIN_MS = 3;
 const MIN_ACK_DELAY_MS = 2;
