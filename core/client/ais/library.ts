@@ -134,6 +134,9 @@ export interface CallOptions<R> {
 
 type Done = (error: SaError | undefined, body: Uint8Array) => void;
 
+/** @internal The key by which a handle says that its service is gone. It cannot collide with a member of a subclass. */
+export const IS_LOST = Symbol.for('chorale.isLost');
+
 /** Delay before a request to a busy service is retried. */
 const BUSY_RETRY_MS = 10;
 
@@ -219,6 +222,11 @@ export abstract class AisHandle<C extends object> {
 
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.state !== 'finalized') await this.finalize();
+  }
+
+  /** @internal */
+  get [IS_LOST](): boolean {
+    return this.state === 'lost';
   }
 
   /** Throws ERR_BAD_HANDLE if the handle is finalized. */

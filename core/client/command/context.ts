@@ -13,6 +13,7 @@ import { corosyncIsRunning, runningCorosync } from '../../platform/running-coros
 import { SaError } from '../protocol/ais/error.js';
 import { hasHostNames, socketName } from '../protocol/libqb/names.js';
 import { refusalOf } from '../protocol/refusals.js';
+import { ClusterError } from '../protocol/cluster-error.js';
 import { CommandExit } from './exit-codes.js';
 
 /** Selects the daemon that a command connects to. */
@@ -124,8 +125,18 @@ export function withRemedy<C>(open: (where: ConnectOptions) => Promise<C>, text:
     });
 }
 
-/** Converts a CsError or an SaError into a CommandError, with a remedy if no daemon runs. */
+const EXITS: Readonly<Record<string, number>> = {
+  OUTCOME_UNKNOWN: CommandExit.UNKNOWN,
+  INVALID_ARGUMENT: CommandExit.USAGE,
+  ERR_INVALID_PARAM: CommandExit.USAGE,
+};
+
+/** Converts a CsError, an SaError or the error of a generated client into a CommandError, with a remedy if no daemon runs. */
 export function explained(error: unknown, choice: DaemonChoice, connected: boolean): unknown {
+  if (error instanceof ClusterError) {
+    if (!connected && error.cause instanceof SaError) return explained(error.cause, choice, connected);
+    return new CommandError(EXITS[error.code] ?? CommandExit.FAILED, printable(error.message), error.code);
+  }
   // The two share their codes.
   if (error instanceof SaError) return explained(new CsError(error.code, error.advice), choice, connected);
   if (!(error instanceof CsError)) return error;

@@ -53,6 +53,7 @@ export abstract class RpcClient implements Disposable {
   readonly #fullStreams = new Set<unknown>();
   /** Until the first connection. */
   #opening: Deferred<void> | undefined = deferred();
+  #refusal: SaError | undefined;
   #isClosed = false;
 
   protected constructor(service: string, options: RpcClientOptions) {
@@ -87,7 +88,7 @@ export abstract class RpcClient implements Disposable {
     const opening = this.#opening!;
     const timer = this.#link.clock.timer(() => {
       const text = `service ${this.#service} was not reached within ${this.#timeoutMs} ms: ${this.#link.obstacle}`;
-      opening.reject(new ClusterError('UNAVAILABLE', text));
+      opening.reject(new ClusterError('UNAVAILABLE', text, { cause: this.#refusal }));
     });
     if (this.#timeoutMs !== Infinity) timer.start(this.#timeoutMs);
     this.#link.open();
@@ -182,8 +183,9 @@ export abstract class RpcClient implements Disposable {
 
   /** Only the first connection fails for a lasting cause. Later ones wait, because a plugin is missing while it is replaced. */
   #refused(error: SaError): void {
+    this.#refusal = error;
     if (!isOutage(error))
-      this.#opening?.reject(new ClusterError(OPEN_ERRORS[error.spec] ?? 'UNAVAILABLE', error.advice));
+      this.#opening?.reject(new ClusterError(OPEN_ERRORS[error.spec] ?? 'UNAVAILABLE', error.advice, { cause: error }));
   }
 
   /** Replies arrive in one order with the events, so a slow reader holds the events back only while no call waits. */

@@ -8,8 +8,6 @@ import type { ServiceConnection } from '../protocol/service-connection.js';
 export class RpcConnection extends AisHandle<object> {
   /** Called after the calls under way have got ERR_LIBRARY. */
   onLost: ((error: SaError) => void) | undefined;
-  /** The base class may set it in its constructor. */
-  declare isLost: true | undefined;
   readonly transport: ServiceConnection;
 
   static open(service: string, bindings: LibraryBindings): Promise<RpcConnection> {
@@ -32,7 +30,6 @@ export class RpcConnection extends AisHandle<object> {
   }
 
   protected override handleEnded(error: SaError): void {
-    this.isLost = true;
     this.onLost?.(error);
   }
 }

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.js';
-import type { LibraryBindings } from '../ais/library.js';
+import { IS_LOST, type LibraryBindings } from '../ais/library.js';
 import { saErrorOf, type SaError } from '../protocol/ais/error.js';
 import { RpcConnection } from './connection.js';
 
@@ -58,7 +58,7 @@ export class Link {
 
   #opened(connection: RpcConnection): void {
     if (this.#isClosed) return void connection.finalize();
-    if (connection.isLost === true) return this.#replace(connection);
+    if (connection[IS_LOST]) return this.#replace(connection);
     this.connection = connection;
     connection.onLost = (error) => {
       if (this.connection !== connection) return;

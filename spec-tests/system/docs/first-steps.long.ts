@@ -62,6 +62,7 @@ describe("the manual's first steps, from the tarball, in an empty folder, as an 
       ...guides('engines/first-service', 'engines/first-plugin', 'test-cluster'),
       ...guides('engines/deploying', 'engines/running-a-plugin', 'engines/production'),
     ],
+    'the clients of a plugin': [...guides('engines/first-plugin'), 'docs/reference/plugins/rpc.md'],
     'the guides for the SA Forum services': [
       ...guides('ais/first-program', 'test-cluster', 'ais/locks-and-checkpoints'),
       ...guides('ais/messages', 'ais/failover', 'ais/production'),

@@ -1,10 +1,16 @@
 import type protobuf from 'protobufjs';
 import { CsErrorCode, attempt, messageOf } from '../../../base/errors.js';
 import { printable } from '../../../base/printable.js';
-import { CommandError, socketOf, timeoutOf, usage, type DaemonChoice } from '../../../client/command/context.js';
+import {
+  CommandError,
+  followService,
+  socketOf,
+  timeoutOf,
+  usage,
+  type DaemonChoice,
+} from '../../../client/command/context.js';
 import { CommandExit } from '../../../client/command/exit-codes.js';
-import { connect } from '../../../client/connect.js';
-import { ClusterError } from '../../../client/protocol/cluster-error.js';
+import { connect, type ConnectOptions } from '../../../client/connect.js';
 import { EventReader, Nothing, RequestWriter, local, type Codec } from '../../../client/protocol/operations.js';
 import { DESCRIBE, rpc, streamRpc, type Schema } from '../../../client/protocol/rpc.js';
 import { RpcClient } from '../../../client/rpc/client.js';
@@ -65,28 +71,18 @@ export async function callPlugin(
     throw usage(printable(`the request is not a valid ${requestType.name} (${messageOf(error)}): ${remedy}`));
   }
   const show = (bytes: Uint8Array): void => print(objectOf(replyType, bytes), method.responseStream === true);
-  let client: AnyClient | undefined;
-  try {
-    client = await AnyClient.connect(name, choice);
-    await client.run(`${name}.${method.name}`, method, request, show);
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    throw new CommandError(EXITS[error.code] ?? CommandExit.FAILED, printable(error.message), error.code);
-  } finally {
-    client?.close();
-  }
+  await followService(
+    choice,
+    (where) => AnyClient.connect(name, where),
+    (client) => client.run(`${name}.${method.name}`, method, request, show),
+  );
 }
-
-const EXITS: Readonly<Record<string, number>> = {
-  OUTCOME_UNKNOWN: CommandExit.UNKNOWN,
-  ERR_INVALID_PARAM: CommandExit.USAGE,
-};
 
 const Raw: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes };
 
 class AnyClient extends RpcClient {
-  static connect(name: string, choice: DaemonChoice): Promise<AnyClient> {
-    return new this(name, { path: socketOf(choice), timeoutMs: timeoutOf(choice) }).$open();
+  static connect(name: string, where: ConnectOptions): Promise<AnyClient> {
+    return new this(name, where).$open();
   }
 
   /** A request does not depend on the kind of its operation. */

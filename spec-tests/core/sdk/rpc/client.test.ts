@@ -1,6 +1,7 @@
 import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
-import { SaError, withHandle } from 'chorale/sdk';
+import lck, { LckLibrary, ResourceOpenFlags } from 'chorale/lck';
+import { B_01_01, DispatchFlags, SA_TIME_END, withHandle } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { TallyClient } from './tally.proto.js';
 import { tally } from './tally.js';
@@ -100,18 +101,22 @@ describe('a generated client', () => {
 });
 
 describe('withHandle', () => {
-  it('waits for the node, runs again after a loss, and finalizes each handle', async () => {
-    const cluster = new SimulatedCluster({ nodes: [1] });
-    const log: string[] = [];
-    const opens = [new SaError('ERR_LIBRARY', ''), new SaError('ERR_TRY_AGAIN', '')];
-    const uses = [new SaError('ERR_LIBRARY', ''), new SaError('ERR_TIMEOUT', 'the last')];
-    const open = async () => {
-      if (opens.length > 0) throw opens.shift()!;
-      return { finalize: async () => void log.push('finalized') };
+  it('waits for the node, and runs again only after a loss', async () => {
+    const cluster = new SimulatedCluster({ nodes: [1], plugins: () => [lck] });
+    const program = cluster.program(1);
+    let runs = 0;
+    const use = async (handle: Awaited<ReturnType<LckLibrary['initialize']>>): Promise<void> => {
+      const resource = await handle.resourceOpen('r', ResourceOpenFlags.RESOURCE_CREATE, SA_TIME_END);
+      if (++runs === 1) {
+        program.clock.timer(() => (cluster.crash(1), cluster.start(1))).start(1);
+        await handle.dispatch(DispatchFlags.BLOCKING).catch(() => undefined);
+      } else await resource.close();
+      await resource.close();
     };
-    const use = (): Promise<never> => Promise.reject((log.push('used'), uses.shift()!));
-    await rejects(cluster.settled(withHandle(open, use, cluster.program(1))), /the last/);
-    expect(log).to.deep.equal(['used', 'finalized', 'used', 'finalized']);
+    const result = withHandle(() => new LckLibrary(program).initialize({}, B_01_01), use, program);
+    cluster.start();
+    await rejects(cluster.settled(result), { spec: 'SA_AIS_ERR_BAD_HANDLE' });
+    expect(runs).to.equal(2);
     cluster.close();
   });
 });
