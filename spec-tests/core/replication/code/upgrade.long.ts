@@ -11,12 +11,12 @@ describe('upgrades of a plugin under faults', function () {
     const [first, second] = [ledger('session', 1), ledger('session', 2)];
     await runWithFaults({
       seeds: 1,
-      async workload({ nodeId }, { deploy, rollback, program }) {
+      async workload({ nodeId }, { deploy, rollback, program, sleep }) {
         if (nodeId !== 1) return;
         const client = new LedgerClient('session', program);
         for (const change of [() => deploy(first), () => deploy(second), () => rollback(SERVICE.name)]) {
           await change();
-          await client.add('entry');
+          while (!(await client.add('entry').catch(() => client.hasSent))) await sleep(100);
         }
         expect((await client.list()).map(([, version]) => version)).to.deep.equal([1, 2, 1]);
       },
