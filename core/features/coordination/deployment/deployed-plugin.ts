@@ -1,6 +1,7 @@
 import { messageOf } from '../../../base/errors.js';
 import { rethrowViolation } from '../../../base/invariant.js';
 import type { HostedService } from '../../../host/hosted-service.js';
+import { ModuleOrigin } from '../../../host/loading/module-origin.js';
 import type { PluginHost } from '../../../host/loading/plugin-host.js';
 import type { LoadRequest } from '../../../host/loading/plugin-instance.js';
 import type { DeployedBundle } from '../../../client/protocol/deployment.js';
@@ -19,7 +20,7 @@ const REPEAT_MS = 1000;
 export class DeployedPlugin {
   /** The last revision that this node has loaded or offered, and why the host has refused it. */
   private tried: { readonly revision: number; readonly problem?: string } | undefined;
-  /** The revision that has found the plugin running from a `service` section, which it needs for no setting. */
+  /** The revision that has found the plugin running from a `service` section that it no longer needs. */
   private replacedFile: number | undefined;
   private revertedAt = -Infinity;
 
@@ -62,8 +63,7 @@ export class DeployedPlugin {
     const isPending = hosted?.code?.offered?.revision === revision && hosted.state !== 'failed';
     if (this.tried?.revision === revision && (this.serves || isPending || this.problem !== undefined)) return;
     this.tried = { revision };
-    const { isDeployed, settings = {} } = hosted === undefined ? { isDeployed: true } : this.host.requestOf(name);
-    if (!isDeployed && Object.keys(settings).length === 0) this.replacedFile = revision;
+    if (hosted !== undefined && hasNeedlessSection(this.host.requestOf(name))) this.replacedFile = revision;
     try {
       const request = { ...requestFor(this.host, current, this.actions), code: { id: current.hash, revision } };
       if (hosted === undefined) this.host.load([request]);
@@ -123,9 +123,17 @@ export class DeployedPlugin {
   }
 }
 
-/** The plugin keeps the settings of its `service` section, while it has one. */
+/** The plugin keeps the settings of its `service` section, and the commands of that section's files, because a bundle has no files. */
 export function requestFor(host: PluginHost, bundle: DeployedBundle, actions: DeploymentActions): LoadRequest {
   const { name } = bundle.outline;
-  const settings = host.service(name) && host.requestOf(name).settings;
-  return { plugin: actions.pluginOf(bundle), isDeployed: true, ...(settings && { settings }) };
+  const { plugin: present, settings } = host.service(name) ? host.requestOf(name) : {};
+  const bundled = actions.pluginOf(bundle);
+  const plugin = { ...bundled, commands: present?.commands ?? {} };
+  ModuleOrigin.of(bundled)?.exports(plugin);
+  return { plugin, isDeployed: true, ...(settings && { settings }) };
+}
+
+/** Whether a plugin runs from a `service` section that gives it neither a setting nor a command. */
+function hasNeedlessSection({ isDeployed, settings, plugin }: LoadRequest): boolean {
+  return isDeployed !== true && Object.keys({ ...settings, ...plugin.commands }).length === 0;
 }

@@ -151,6 +151,13 @@ describe('the code of a plugin', () => {
     }
   });
 
+  it('keeps the commands of its section, because a bundle has no files', async () => {
+    const at = (place: string) => ({ commands: { ledger: new URL(`file:///${place}/commands.js`) } });
+    run = await new LedgerRun('memory', { ...ledger('memory', 1), ...at('opt') }).start();
+    await settled(run.cluster.deploy(1, { ...ledger('memory', 2), ...at('bundle') }));
+    expect(run.hosted(1).plugin).to.deep.include({ version: '2.0.0', ...at('opt') });
+  });
+
   it('is not deployed for a low-level engine, another id or another kind of state', async () => {
     run = await new LedgerRun('memory', ledger('memory', 1)).start();
     const refuses = (plugin: Parameters<typeof definePlugin>[0], cause: RegExp): Promise<void> =>
