@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { setEnvironmentData } from 'node:worker_threads';
 import { silentLogger, type Logger } from '../base/logger.js';
 import { ConfigError, type ProcessConfig } from '../daemon/config/errors.js';
@@ -14,7 +14,7 @@ import { optimizeEarly } from '../daemon/loader/early-optimization.js';
 import { lockPidFile } from '../daemon/process/pid-file.js';
 import { StartError } from '../host/contract/errors.js';
 import { onUncaughtError } from '../host/loading/stray-errors.js';
-import { attempt, messageOf } from '../base/errors.js';
+import { attempt } from '../base/errors.js';
 import { socketPath } from '../client/protocol/socket-path.js';
 import { createLogging, hostSinks, type Logging } from '../daemon/log/logging.js';
 import { RecentLines } from '../daemon/log/recent-lines.js';
@@ -28,7 +28,7 @@ import { claimantOf } from '../daemon/claimant.js';
 import { createDaemonNode } from './compose.js';
 import { roleOf } from './index.js';
 import { builtInFeatures, packageVersion } from '../platform/version.js';
-import { BLACKBOX_FILE, writeRecords } from '../daemon/log/record-file.js';
+import { BlackboxFile } from '../daemon/log/blackbox-file.js';
 import { DaemonExit } from '../daemon/process/exit-codes.js';
 import { watchForLargeMemory } from '../daemon/process/large-memory.js';
 import { DaemonLifecycle } from './lifecycle.js';
@@ -84,6 +84,7 @@ class DaemonProcess {
   private removePidFile: (() => void) | undefined;
   private removeNamedPidFile: (() => void) | undefined;
   private stateLock: StateLock | undefined;
+  private blackbox: BlackboxFile | undefined;
   private endMemoryWatch: (() => void) | undefined;
   private readonly recent = new RecentLines();
 
@@ -119,6 +120,9 @@ class DaemonProcess {
     this.lockPidFiles(config);
     this.config = config = await afterStateMove(config, log);
     this.stateLock = await enterStateDirectory(config, log);
+    const mapped = socket.replace(/\.sock$/, '.blackbox');
+    this.blackbox = new BlackboxFile(process.cwd(), config.localNode.nodeId, mapped, this.recent, log);
+    if (config.logging.blackbox) await this.blackbox.start();
     const units = await AuxiliaryUnits.start(socket, log);
     if (config.quorum.device.canOperate !== undefined) await units?.startQuorumDevice();
     // Half of the pages touched during startup are never needed again.
@@ -142,6 +146,7 @@ class DaemonProcess {
       readConfig: async () => {
         const next = await loadConfig(this.options.config, runningHost(environment, daemon.config));
         for (const warning of next.warnings) log.log('warning', warning);
+        if (next.config.logging.blackbox) void this.blackbox!.start();
         return next.config;
       },
     });
@@ -196,24 +201,15 @@ class DaemonProcess {
   async finish(exitCode: number): Promise<number> {
     this.endMemoryWatch?.();
     if (this.removePidFile !== undefined) loadNative().endWithin(END_DEADLINE_MS, exitCode);
-    this.removeNamedPidFile?.();
-    this.removePidFile?.();
     const how = exitCode === DaemonExit.OK ? 'normally' : `with exit code ${exitCode}`;
     this.logging?.loggerOf('MAIN').log('notice', `Chorale Cluster Engine exiting ${how}`);
-    if (exitCode !== DaemonExit.OK) this.keepBlackbox();
     const deadline = new Promise<void>((done) => setTimeout(done, LOG_DEADLINE_MS).unref());
+    // The pid file guards the name of the mapped file.
+    await Promise.race([this.blackbox?.close(), deadline]);
+    this.removeNamedPidFile?.();
+    this.removePidFile?.();
     await Promise.race([this.logging?.close(), deadline]);
     return exitCode;
-  }
-
-  /** Saves the recent log records of a failed daemon for `chorale blackbox --file`. */
-  private keepBlackbox(): void {
-    if (this.config?.logging.blackbox !== true || this.stateLock === undefined) return;
-    try {
-      writeRecords(join(this.config.system.stateDir, BLACKBOX_FILE), this.recent.after(0));
-    } catch (error) {
-      this.logging!.loggerOf('MAIN').log('warning', `Cannot write the blackbox file: ${messageOf(error)}`);
-    }
   }
 }
 

@@ -35,7 +35,7 @@ export const logFamily: CommandFamily = (program, context) => {
       .summary('print the log of a node, or merge several in ring order')
       .description(
         'Prints the recent log lines that the daemon keeps in memory, including debug lines, or the lines of the given logs. ' +
-          'A log is a flight recorder file, the "blackbox" file of a failed daemon, a log file, or the socket of a running ' +
+          'A log is a flight recorder file, the "blackbox" file of a daemon or a program, a log file, or the socket of a running ' +
           'daemon. Several logs are merged in ring order, regardless of clock differences. A corrupt or truncated log is read ' +
           'as far as possible and reported on standard error.',
       )
@@ -62,11 +62,11 @@ export const blackboxFamily: CommandFamily = (program, context) => {
       .summary('print the in-memory log, including debug lines')
       .description(
         'Prints the recent log lines that the daemon keeps in memory, including debug lines, regardless of the log level (up ' +
-          'to 4096; none with "logging { blackbox: off }"). A failing daemon writes them to the file "blackbox" in its state ' +
+          'to 4096; none with "logging { blackbox: off }"). They outlast a crash in the file "blackbox" in its state ' +
           'directory, which --file reads. "chorale log" merges the logs of several nodes.',
       )
       .option('--subsystem <name>', 'only lines of this subsystem, such as TOTEM')
-      .addOption(new Option('--file <file>', 'read the blackbox file of a failed daemon').conflicts('follow')),
+      .addOption(new Option('--file <file>', 'read the blackbox file of a daemon that has ended').conflicts('follow')),
   ).action(({ subsystem, file, ...options }: BlackboxOptions) => {
     const wanted = { ...options, ...(subsystem !== undefined && { subsystems: [subsystem] }) };
     return showLog(file === undefined ? [] : [file], wanted, context);

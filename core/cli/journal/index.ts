@@ -9,7 +9,8 @@ import { SEVERITIES, type Severity } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import { subsystemKey } from '../../base/subsystems.js';
 import { defaultDaemonPath } from '../../client/default-daemon.js';
-import { CIRCULAR_HEADER, circularEntries } from './circular-file.js';
+import { CIRCULAR_HEADER } from '../../daemon/log/circular-writer.js';
+import { circularEntries } from './circular-file.js';
 import { daemonLog } from './daemon-log.js';
 import { LogError, type LogEntry, type PlacedEntry } from './entry.js';
 import { entriesOf, lineReader } from './file-log.js';
@@ -44,7 +45,7 @@ export interface ReadLogOptions {
 
 /**
  * The lines of one log, or of several merged in the order of the ring. A log is a running daemon's socket, or a file: a recording of
- * the flight recorder, the `blackbox` of a failed daemon, or a log file. The default is the daemon of this host. Rejects with a
+ * the flight recorder, the `blackbox` of a daemon or a program, or a log file. The default is the daemon of this host. Rejects with a
  * LogError, or with a CsError if a daemon does not answer.
  */
 export async function* readLog(logs: readonly string[] = [], options: ReadLogOptions = {}): AsyncGenerator<LogEntry> {
@@ -84,7 +85,7 @@ async function openLog(path: string, options: ReadLogOptions): Promise<AsyncIter
   if (isCircular && !options.follow) return circularEntries(path, lines, options.notice);
   if (read === undefined) text.close();
   if (read === undefined && !isCircular && !begin.startsWith(RECORDING)) {
-    const known = 'a recording of the flight recorder, "blackbox" of a daemon that failed, or a log file with times';
+    const known = 'a recording of the flight recorder, the "blackbox" of a daemon, or a log file with times';
     throw new LogError(`${path} is not a log${begin === '' ? ': it is empty' : ''}; name ${known}`);
   }
   if (options.follow) throw new LogError(`${path} cannot be followed: only the log of a running daemon can`);

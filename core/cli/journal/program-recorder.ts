@@ -3,14 +3,11 @@ import { closeSync, ftruncateSync, writeSync } from 'node:fs';
 import { inspect } from 'node:util';
 import { messageOf } from '../../base/errors.js';
 import { SEVERITIES, type Severity } from '../../base/logger.js';
+import { CIRCULAR_HEADER, CircularWriter } from '../../daemon/log/circular-writer.js';
 import { createRecorderFile } from '../../daemon/recorder/create-file.js';
-import { CIRCULAR_HEADER, lineOf } from './circular-file.js';
 import { LogError } from './entry.js';
 
 const BYTES = { min: 2 ** 16, default: 2 ** 22, max: 2 ** 28 } as const;
-/** JSON takes at most six bytes for a character, so the smallest file holds two of the longest records. */
-const MAX_TEXT_LENGTH = 4000;
-const MAX_SUBSYSTEM_LENGTH = 32;
 
 /** The options of `openFlightRecorder`. */
 export interface ProgramRecorderOptions {
@@ -40,29 +37,29 @@ export function openFlightRecorder(
   if (!(Number.isInteger(maxBytes) && maxBytes >= BYTES.min && maxBytes <= BYTES.max))
     throw new LogError(`maxBytes is ${inspect(maxBytes)}; give a whole number from ${BYTES.min} to ${BYTES.max}`);
   let file: number | undefined = create(path);
-  let position = CIRCULAR_HEADER.length;
   let number = 0;
   let hasWarned = false;
 
-  function write(to: number, line: Buffer): void {
-    if (position + line.length > maxBytes) {
-      // The rest of the file is older than the records that are overwritten next, and would look like a gap.
-      ftruncateSync(to, position);
-      position = CIRCULAR_HEADER.length;
-    }
-    if (writeSync(to, line, 0, line.length, position) < line.length) throw new Error('the disk is full');
-    position += line.length;
-  }
+  const writer = new CircularWriter({
+    maxBytes,
+    write: (bytes, length, position) => {
+      if (writeSync(file!, bytes, 0, length, position) < length) throw new Error('the disk is full');
+    },
+    eraseFrom: (position) => ftruncateSync(file!, position),
+  });
 
   const record: ProgramRecorder['record'] = (severity, name, ...values) => {
     if (!SEVERITIES.includes(severity))
       throw new LogError(`${inspect(severity)} is no severity; give one of ${SEVERITIES.join(', ')}`);
     if (file === undefined) return;
-    const subsystem = String(name).slice(0, MAX_SUBSYSTEM_LENGTH);
-    const text = textOf(values);
-    const line = lineOf({ number: ++number, timeMs: Date.now(), severity, subsystem, text });
+    const line = {
+      timeMs: Date.now(),
+      rank: SEVERITIES.indexOf(severity),
+      subsystem: String(name),
+      text: textOf(values),
+    };
     try {
-      write(file, line);
+      writer.write(++number, line);
     } catch (error) {
       if (!hasWarned) process.emitWarning(`The flight recorder cannot write ${path}: ${messageOf(error)}`);
       hasWarned = true;
@@ -80,10 +77,9 @@ export function openFlightRecorder(
 }
 
 function textOf(values: readonly unknown[]): string {
-  const text = values
+  return values
     .map((value) => (typeof value === 'string' ? value : inspect(value, { breakLength: Infinity, compact: true })))
     .join(' ');
-  return text.length <= MAX_TEXT_LENGTH ? text : `${text.slice(0, MAX_TEXT_LENGTH)} ...`;
 }
 
 function create(path: string): number {

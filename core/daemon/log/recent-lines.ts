@@ -1,7 +1,5 @@
-import type { Configuration } from '../../base/ring.js';
 import type { LogLine } from '../../base/log-line.js';
-
-type Ring = Pick<Configuration, 'ringId' | 'members'>;
+import type { CircularWriter, Ring } from './circular-writer.js';
 
 /** A node with its position in the total order. */
 export interface OrderedNode {
@@ -27,13 +25,14 @@ const MAX_TEXT_LENGTH = 1000;
 
 /**
  * The last lines of the log, debug lines included, regardless of the targets' levels; `chorale blackbox` prints them. Keeping a line
- * is one store into a ring buffer, and nothing is formatted until it is requested.
+ * needs no system call.
  */
 export class RecentLines {
   private readonly slots: LogLine[] = [];
   private readonly rings: (Ring | undefined)[] = [];
   private readonly sequences: number[] = [];
   private node: OrderedNode | undefined;
+  private writer: CircularWriter | undefined;
   private count = 0;
 
   constructor(private readonly limit = LINES) {}
@@ -48,6 +47,12 @@ export class RecentLines {
     this.node = node;
   }
 
+  /** Gives the writer the kept lines, and from now on each new one. */
+  copyTo(writer: CircularWriter): void {
+    for (const line of this.after(0)) writer.write(line.number, line, line.nodeId, line.ring, line.sequence);
+    this.writer = writer;
+  }
+
   push(line: LogLine): void {
     const slot = this.count % this.limit;
     this.slots[slot] =
@@ -55,6 +60,7 @@ export class RecentLines {
     this.rings[slot] = this.node?.orderedRing;
     this.sequences[slot] = this.node?.delivered ?? 0;
     this.count++;
+    this.writer?.write(this.count, line, this.node?.nodeId, this.rings[slot], this.sequences[slot]);
   }
 
   /** At most `limit` of the kept lines with a number above `after`, oldest first. */

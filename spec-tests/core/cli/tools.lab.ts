@@ -272,7 +272,7 @@ describe('cli: what the tools of Corosync do', function () {
     const { out } = await chorale('blackbox', '--file', file);
     expect(out.join('\n')).to.match(/Killed by node 1 : for a test/);
     expect(out.join('\n')).to.match(/debug {3}\[TOTEM \] Entering GATHER/);
-    expect(readFileSync(file, 'utf8').split('\n')).to.have.length(out.length + 1);
+    expect(readFileSync(file, 'utf8').split('\n')).to.have.length(out.length + 2);
     // The dead node and the living one, in one order.
     const socket = join(cluster.runDirectory, 'choraled-n1.sock');
     const merged = (await chorale('log', socket, file, '--severity', 'notice', '--json')).out.map(

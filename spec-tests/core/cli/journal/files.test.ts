@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LogError, readLog, type LogEntry, type ReadLogOptions } from '../../../../core/cli/journal/index.js';
 import { RecentLines } from '../../../../core/daemon/log/recent-lines.js';
-import { writeRecords } from '../../../../core/daemon/log/record-file.js';
+import { recordsOf } from '../../../../core/daemon/log/log-page.js';
 import { formatLine } from '../../../../core/base/log-line.js';
 import { spawnSync } from '../../../support/commands.js';
 import { programFile } from '../../../support/program-file.js';
@@ -13,7 +13,7 @@ const CHORALE = join(import.meta.dirname, '../../../../core/cli/chorale.ts');
 
 const START = new Date(2026, 0, 31, 12).getTime();
 
-/** What a daemon of this version writes when it fails: ten lines, the first two before its first ring. */
+/** What a daemon of 0.7.0 writes when it fails: ten lines, the first two before its first ring. */
 function writeFailure(path: string, nodeId: number, skewMs = 0): void {
   const recent = new RecentLines();
   const node = { nodeId, orderedRing: undefined as { ringId: object; members: number[] } | undefined, delivered: 0 };
@@ -24,7 +24,8 @@ function writeFailure(path: string, nodeId: number, skewMs = 0): void {
     const line = { timeMs: START + skewMs + i * 1000 + nodeId, rank: i % 2 === 0 ? 5 : 7, facility: 3 };
     recent.push({ ...line, subsystem: i % 3 === 0 ? 'TOTEM' : 'VOTEQUORUM', text: `${nodeId}:${i}` });
   }
-  writeRecords(path, recent.after(0));
+  const lines = recordsOf(recent.after(0)).map((record) => `${JSON.stringify(record)}\n`);
+  writeFileSync(path, lines.join(''));
 }
 
 describe('the log of nodes that are gone', () => {
