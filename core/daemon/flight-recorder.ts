@@ -9,6 +9,7 @@ import type { ClusterConfig, ServiceConfig } from './config/model.js';
 import { nodeClock } from '../platform/node-clock.js';
 import { messageOf } from '../base/errors.js';
 import { FlightRecorder } from './recorder/flight-recorder.js';
+import type { PluginCode } from './recorder/plugin-code.js';
 import { RINGS_SERVICE, CONTROL_SERVICE } from '../client/protocol/control.js';
 import type { DeploymentCommand } from '../client/protocol/deployment.js';
 import type { NodeOptions } from './node/node-options.js';
@@ -23,10 +24,15 @@ export interface DaemonComposition extends GainedParts {
   readonly config: ClusterConfig;
   /** The key that the node started with. Missing in old recordings. */
   readonly key?: KeyId;
+  /** The file of each of `config.services`. Missing up to 0.7.0, like `code`. */
+  readonly places?: readonly string[];
+  readonly code?: readonly PluginCode[];
 }
 
 /** The daemon's recorded commands to its node, by name, with the data of each. */
 export interface DaemonCommands {
+  /** A plugin was imported, and its files differ from those of its last import. */
+  code: PluginCode;
   /** An operator loads a plugin. */
   load: { readonly specifier: string };
   unload: { readonly service: string };
@@ -48,6 +54,8 @@ export interface DaemonCommands {
   reloadServices: {
     readonly gone: readonly ServiceConfig[];
     readonly added: readonly ServiceConfig[];
+    /** The file of each of `added`. Missing up to 0.7.0. */
+    readonly places?: readonly string[];
     /** Names of the unloaded services. Old recordings lack it, and use those of `gone`. */
     readonly unloaded?: readonly string[];
   };
@@ -125,7 +133,7 @@ function withoutInlineKey(config: ClusterConfig): ClusterConfig {
 /** Opens the flight recorder if one is configured. The node can run without it, so a file error is only logged. */
 export function openFlightRecorder(
   config: ClusterConfig,
-  key: KeyId,
+  started: Pick<DaemonComposition, 'key' | 'places' | 'code'>,
   options: NodeOptions,
   frames: FrameMemory,
   log: Logger,
@@ -136,7 +144,7 @@ export function openFlightRecorder(
   const composition: DaemonComposition = {
     kind: 'choraled',
     config: withoutKey(config),
-    key,
+    ...started,
     ...ALL_GAINED_PARTS,
   };
   try {

@@ -421,6 +421,7 @@ export class NodePlugins {
     const sections = {
       gone: gone.flatMap(({ section }) => section ?? []),
       added: added.flatMap(({ plugin }) => plugin.section ?? []),
+      places: added.map(({ plugin }) => plugin.place),
     };
     this.command('reloadServices', { ...sections, unloaded }, () =>
       host.exchange(

@@ -8,6 +8,7 @@ import type { ChoraleNode, NodeBindings } from '../daemon/node/node.js';
 import { socketPath } from '../client/protocol/socket-path.js';
 import { KeyRing } from '../daemon/encryption/key-ring.js';
 import { checkClientSockets } from '../daemon/libqb-server.js';
+import { CodeCollector } from '../daemon/recorder/plugin-code.js';
 import { importAtStart, importServices, type ImportedServices } from '../daemon/node-plugins.js';
 import { openAloneTransport, readKeys } from '../daemon/node-transport.js';
 import { dependencies, type DaemonOptions } from '../daemon/parts/dependencies.js';
@@ -50,10 +51,12 @@ export interface Daemon {
 export async function createDaemonNode(options: DaemonOptions): Promise<Daemon> {
   const { config } = options;
   checkStateDirectory(config.system.stateDir);
+  const code = config.system.flightRecorder && new CodeCollector(options.logging.loggerOf('MAIN'));
+  const importPlugin = code?.wrap(importContained) ?? importContained;
   const { imported, failed } = options.invocation
-    ? await importAtStart(importContained, config)
-    : { imported: await importServices(importContained, config, config.services), failed: [] };
-  const daemon = new RunningDaemon(options, imported);
+    ? await importAtStart(importPlugin, config)
+    : { imported: await importServices(importPlugin, config, config.services), failed: [] };
+  const daemon = new RunningDaemon({ ...options, ...(code && { code }) }, imported, importPlugin);
   await daemon.assemble(daemon.role.openTransport);
   daemon.get(pluginsPart).plugins.startsWithout(failed);
   await daemon.start();
@@ -112,8 +115,8 @@ class RunningDaemon extends Composition implements Daemon {
   private leaving: Promise<void> | undefined;
   private end!: (end: DaemonEnd) => void;
 
-  constructor(options: DaemonOptions, configured: ImportedServices) {
-    super(options.config, options.logging.loggerOf, configured, importContained);
+  constructor(options: DaemonOptions, configured: ImportedServices, importPlugin = importContained) {
+    super(options.config, options.logging.loggerOf, configured, importPlugin);
     this.role = options.role ?? roleOf(options.config);
     this.socketPath = options.socketPath ?? socketPath(this.config.system.runName);
     this.ended = new Promise((resolve) => (this.end = resolve));

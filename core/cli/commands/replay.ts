@@ -32,7 +32,7 @@ export async function replay(file: string, options: ReplayOptions, output: Outpu
       const { timeUs, kind, text } = outcome.difference;
       throw failed(
         `the replay differs from the recording at ${(timeUs / 1e6).toFixed(6)} s, in ${kind}: ${text}. ` +
-          'Replay it with the version of Chorale that recorded it, and with the plugins of that time',
+          'Replay it with the version of Chorale that recorded it',
       );
     }
   } catch (error) {

@@ -5,6 +5,7 @@ import type { ClusterConfig } from '../config/model.js';
 import type { Invocation } from '../config/validation/validator-process.js';
 import type { Logging } from '../log/logging.js';
 import type { RecentLines } from '../log/recent-lines.js';
+import type { CodeCollector } from '../recorder/plugin-code.js';
 import type { CfgActions } from '../../services/cfg/index.js';
 import type { StateLock } from '../state/lock.js';
 import type { Triggers } from '../cmap/trigger-keys.js';
@@ -17,6 +18,8 @@ export interface DaemonOptions {
   readonly logging: Logging;
   /** The log's last lines, for `chorale blackbox`. */
   readonly recent?: RecentLines;
+  /** @internal Has the code of the imported plugins, if the daemon is recorded. */
+  readonly code?: CodeCollector;
   /** Missing: the default path for the configuration's instance. */
   readonly socketPath?: string;
   /** Reads the configuration again for a reload; missing: the file of `config`. */

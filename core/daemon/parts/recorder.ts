@@ -2,7 +2,7 @@ import { ChoraleNode, type NodeBindings } from '../node/node.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { RecordedNode } from '../recorder/recorded-node.js';
 import { openFlightRecorder } from '../flight-recorder.js';
-import { recorderKey } from './dependencies.js';
+import { dependencies, recorderKey } from './dependencies.js';
 import { networkPart } from './network.js';
 import { definePart, type NodeAccess, type Part } from './part.js';
 
@@ -22,19 +22,24 @@ export const NO_RECORDER: RecorderPart = {
 
 /** The flight recorder, if one is configured. It wraps the node's bindings. */
 export const recorderPart = definePart(recorderKey, {
-  uses: { network: networkPart },
-  create: (daemon, { network }): RecorderPart => {
+  uses: { network: networkPart, options: dependencies.options },
+  create: (daemon, { network, options: { code } }): RecorderPart => {
     const { keys, bindings } = network;
     const { options, transport } = bindings;
     // A replay must not import the plugins that this node has started without.
     const services = daemon.configured.map(({ plugin }) => plugin.section!);
     const recorder = openFlightRecorder(
       { ...daemon.config, services },
-      keys.wanted,
+      {
+        key: keys.wanted,
+        places: daemon.configured.map(({ plugin }) => plugin.place),
+        code: [...(code?.latest.values() ?? [])],
+      },
       options,
       transport.frames,
       daemon.log,
     );
+    if (code !== undefined) code.onChange = (changed) => recorder?.command('code', changed, () => undefined);
     if (recorder === undefined) return NO_RECORDER;
     return {
       isRecording: true,

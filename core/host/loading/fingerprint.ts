@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { realpathSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createRequire, isBuiltin } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -7,25 +8,31 @@ import { attempt } from '../../base/errors.js';
 
 const IMPORT = /(?:\bfrom|\bimport|\b(require))\s*\(?\s*['"]([^'"\s]+)['"]/g;
 /** Chorale and the libraries that come with it differ between nodes while Chorale itself is upgraded. */
-const OF_CHORALE = /^(?:chorale|protobufjs|inversify|reflect-metadata)(?:\/|$)/;
+export const OWN_PACKAGES = ['chorale', 'protobufjs', 'inversify', 'reflect-metadata'];
 
 /** The hash of a module and of all that it imports by a constant name. It does not depend on where the files are installed. */
 export async function fingerprintOf(entry: string): Promise<string> {
   const hash = createHash('sha256');
-  const files = new Set([entry]);
+  const files = new Set([attempt(() => realpathSync(entry)) ?? entry]);
   for (const file of files) {
     // A comment may name a file that does not exist.
     const bytes = await readFile(file).catch(() => undefined);
     if (bytes === undefined) continue;
     hash.update(`${bytes.length}\n`).update(bytes);
-    if (file.endsWith('.node') || file.endsWith('.json')) continue;
-    for (const [, isRequired, name] of bytes.toString().matchAll(IMPORT)) {
-      if (isBuiltin(name!) || OF_CHORALE.test(name!)) continue;
-      const found = attempt(() =>
-        isRequired ? createRequire(file).resolve(name!) : fileURLToPath(resolve(name!, pathToFileURL(file).href)),
-      );
-      if (found !== undefined) files.add(found);
-    }
+    for (const { found } of importsOf(file, bytes)) files.add(found);
   }
   return hash.digest('hex');
+}
+
+/** The files that a module imports by a constant name, each with the package that this name begins with. */
+export function* importsOf(file: string, bytes: Buffer): Generator<{ found: string; packageName: string | undefined }> {
+  if (file.endsWith('.node') || file.endsWith('.json')) return;
+  for (const [, isRequired, name = ''] of bytes.toString().matchAll(IMPORT)) {
+    const packageName = /^(@[^/]+\/)?[^./#][^/]*/.exec(name)?.[0];
+    if (isBuiltin(name) || OWN_PACKAGES.includes(packageName ?? '')) continue;
+    const found = attempt(() =>
+      isRequired ? createRequire(file).resolve(name) : fileURLToPath(resolve(name, pathToFileURL(file).href)),
+    );
+    if (found !== undefined) yield { found, packageName };
+  }
 }

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { CsErrorCode, messageOf } from '../../base/errors.js';
 import { retiredCommands } from '../../migrations/files/recordings.js';
 import { keepingStates } from '../../host/loading/restart-state.js';
@@ -36,6 +37,7 @@ import { NO_RECORDER, recorderPart } from '../../daemon/parts/recorder.js';
 import { actionsPart } from '../../daemon/parts/services.js';
 import { roleOf } from '../index.js';
 import { recordedVersionKey } from '../ring-node.js';
+import { RecordedCode } from './recorded-code.js';
 
 export interface ReplayedDaemonOptions {
   /** Stop at the first difference from the recording's outputs. */
@@ -55,6 +57,9 @@ export class ReplayedDaemon {
   readonly replay: Replay;
   private readonly initial: ClusterConfig;
   private readonly keys: KeyIds;
+  private readonly code = new RecordedCode();
+  /** The file that each specifier of a `service` section has led to. */
+  private readonly places = new Map<string, string>();
   private daemon!: Composition;
   private configured: ImportedServices = [];
   private deployments: Deployments | undefined;
@@ -86,7 +91,9 @@ export class ReplayedDaemon {
 
   private async begin(): Promise<void> {
     const { replay, options, config } = this;
-    this.configured = markOptional(await this.importServices(config.services), config);
+    const { places, code = [] } = this.recording.header.composition as DaemonComposition;
+    for (const one of code) this.code.add(one);
+    this.configured = markOptional(await this.importServices(config.services, places), config);
     const daemon = (this.daemon = new Composition(config, options.loggerOf(this), this.configured, importContained));
     daemon.bind(recorderPart, { ...NO_RECORDER, isRecording: true, clock: replay.clock });
     const { asksPeers, hasMaintenance, hasConfdb } = this.recording.header.composition as DaemonComposition;
@@ -125,6 +132,7 @@ export class ReplayedDaemon {
   }
 
   private readonly commands: Commands = {
+    code: (code) => this.code.add(code),
     load: async ({ specifier }) =>
       this.replay.node.host.load([{ plugin: await this.import(specifier), withAuxiliaries: true }]),
     unload: ({ service }) => this.replay.node.host.unload(service),
@@ -156,9 +164,9 @@ export class ReplayedDaemon {
       const { host } = this.replay.node;
       keepingStates(host, kept, () => host.revert(service));
     },
-    reloadServices: async ({ gone, added, unloaded }) => {
+    reloadServices: async ({ gone, added, places, unloaded }) => {
       const leaving = this.configured.filter(({ plugin }) => gone.some((one) => sameService(one, plugin.section!)));
-      const coming = await this.importServices(added);
+      const coming = await this.importServices(added, places);
       this.replay.node.host.exchange(
         unloaded ?? leaving.map(({ plugin }) => plugin.service),
         coming.map(({ request }) => request),
@@ -202,12 +210,33 @@ export class ReplayedDaemon {
   /** Imports a plugin that was loaded at run time; rejects with a RecordingError. */
   private async import(specifier: string): Promise<Plugin> {
     this.refusePlugins([{ name: specifier }]);
-    return importAgain(this.daemon, specifier).catch(cannotCompose);
+    try {
+      const [file] = this.code.unpack([specifier]);
+      if (file === undefined) return await importAgain(this.daemon, specifier);
+      const { settings } = this.config.services.find((one) => this.places.get(one.specifier) === specifier) ?? {};
+      return await importContained(file, { directory: dirname(file), settings });
+    } catch (error) {
+      return cannotCompose(error);
+    }
   }
 
-  private async importServices(services: readonly ServiceConfig[]): Promise<ImportedServices> {
+  private async importServices(
+    services: readonly ServiceConfig[],
+    places: readonly string[] = [],
+  ): Promise<ImportedServices> {
     this.refusePlugins(services);
-    return importServices(importContained, this.config, services).catch(cannotCompose);
+    try {
+      places.forEach((place, at) => this.places.set(services[at]!.specifier, place));
+      const files = this.code.unpack(places);
+      const moved = services.map((section, at) => ({ ...section, specifier: files[at] ?? section.specifier }));
+      const imported = await importServices(importContained, this.config, moved);
+      return imported.map(({ plugin, request }, at) => ({
+        plugin: { ...plugin, place: places[at] ?? plugin.place, section: services[at]! },
+        request,
+      }));
+    } catch (error) {
+      return cannotCompose(error);
+    }
   }
 
   private refusePlugins(services: readonly Pick<ServiceConfig, 'name'>[]): void {
@@ -215,7 +244,7 @@ export class ReplayedDaemon {
     if (first === undefined || this.options.plugins) return;
     throw new RecordingError(
       `the recorded node ran the service engine ${first.name}, which a replay would import and run with your rights. ` +
-        'If you trust the recording, replay it with --plugins, where that engine is installed in the same version',
+        'If you trust the recording, replay it with --plugins',
     );
   }
 }

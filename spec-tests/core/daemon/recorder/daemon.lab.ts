@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { appendFileSync, existsSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CHORALE, TestCluster, run, type Finished } from '../../cli/processes.js';
 
@@ -126,6 +126,38 @@ describe('the flight recorder of choraled', function () {
     const replayed = await replay(1, '--plugins');
     well(replayed);
     expect(replayed.stdout).to.contain('service plain (id 50) loaded').and.contain('outputs equal at all of');
+  });
+
+  it('replays each version of a plugin and of its packages after their files are gone', async () => {
+    const at = (path: string): string => join(cluster.directory, 'code', path);
+    for (const folder of ['node_modules', 'word']) mkdirSync(at(folder), { recursive: true });
+    symlinkSync(at('word'), at('node_modules/word'));
+    writeFileSync(at('word/package.json'), '{ "main": "main.js" }');
+    const write = (word: string): void => writeFileSync(at('word/main.js'), `module.exports = '${word}';`);
+    const source = (id: number): string => `import word from 'word'; import 'chorale/sdk';
+      const service = { id: ${id}, name: 'plain${id}' };
+      export default { name: service.name, version: '1.0.0', sdk: 1, service, create: ({ log }) =>
+        ({ ...service, priority: 1, version: 0, messages: [], start: () => log.log('notice', 'says ${id} ' + word) }) };`;
+    const configure = (id: number): void =>
+      appendFileSync(cluster.configFile(1), `service {\nname: ./code/${id}.mjs\nver: 0\n}\n`);
+    for (const id of [50, 51, 52]) writeFileSync(at(`${id}.mjs`), source(id));
+    write('first');
+    configure(50);
+    const daemon = cluster.start(1);
+    await daemon.isWith(cluster, [1]);
+    write('second');
+    well(await cluster.command(1, 'plugin', 'restart', 'plain50', '--fresh'));
+    well(await cluster.command(1, 'plugin', 'load', at('51.mjs')));
+    write('third');
+    configure(52);
+    well(await cluster.command(1, 'reload'));
+    daemon.child.kill('SIGTERM');
+    await daemon.ended();
+    rmSync(at(''), { recursive: true });
+    const replayed = await replay(1, '--plugins');
+    well(replayed);
+    const said = ['says 50 first', 'says 50 second', 'says 51 second', 'says 52 third'];
+    expect(replayed.stdout.match(/says \d+ \w+/g)).to.deep.equal(said);
   });
 
   it('has what happened to programs and sockets of plugins', async () => {
