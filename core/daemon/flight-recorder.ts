@@ -8,6 +8,8 @@ import type { LinkAddress } from './config/host-names.js';
 import type { ClusterConfig, ServiceConfig } from './config/model.js';
 import { nodeClock } from '../platform/node-clock.js';
 import { messageOf } from '../base/errors.js';
+import { recordsOf } from './log/log-page.js';
+import type { RecentLines } from './log/recent-lines.js';
 import { FlightRecorder } from './recorder/flight-recorder.js';
 import type { PluginCode } from './recorder/plugin-code.js';
 import { RINGS_SERVICE, CONTROL_SERVICE } from '../client/protocol/control.js';
@@ -137,6 +139,7 @@ export function openFlightRecorder(
   options: NodeOptions,
   frames: FrameMemory,
   log: Logger,
+  recent: RecentLines | undefined,
 ): FlightRecorder | undefined {
   const { flightRecorder } = config.system;
   if (flightRecorder === undefined) return undefined;
@@ -160,6 +163,7 @@ export function openFlightRecorder(
         outside: [CONTROL_SERVICE, ...(config.rings ? [RINGS_SERVICE] : [])],
         composition,
       },
+      lines: (after, limit) => recordsOf(recent?.after(after, limit) ?? []),
       stopped: (text) => log.log('warning', text),
     });
     process.once('exit', () => recorder.close());

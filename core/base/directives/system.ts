@@ -128,7 +128,7 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
     field: 'recordingBytes',
     value: 67108864,
     meaning:
-      'Size in bytes at which recording stops. The previous recording is kept, so the disk usage can be twice this.',
+      'Size in bytes at which new inputs replace the oldest of the second half. The previous recording is kept, so the disk usage can be twice this.',
     own: true,
   },
   http: {

@@ -39,6 +39,7 @@ export const offlineFamily: CommandFamily = (program, { io, finish }) => {
     .option('--until <time>', 'stop at this point: seconds since the start, or a date and time')
     .option('--verify', 'compare with what the recorded node sent, answered and stored')
     .option('--plugins', 'import the service engines that the recording names, and run them')
+    .addOption(new Option('--inputs', 'list every frame, request and command, and replay nothing').conflicts('verify'))
     .option('--json', 'one JSON object per event')
     .action(async (file: string, options: ReplayOptions) => (await import('./replay.js')).replay(file, options, io));
   program

@@ -1,6 +1,7 @@
 import { formatRingId, type Configuration } from '../../base/ring.js';
-import { SEVERITIES } from '../../base/logger.js';
+import { SEVERITIES, type Severity } from '../../base/logger.js';
 import { show } from '../../client/command/options.js';
+import type { RecordedInput } from '../../daemon/recorder/recorded-inputs.js';
 import type { Recording } from '../../daemon/recorder/recording.js';
 import type { ReplayOutcome } from '../../daemon/recorder/replay.js';
 import { formatLine, formatTime } from '../../base/log-line.js';
@@ -14,6 +15,7 @@ export interface ReplayOptions {
   readonly json?: true;
   readonly verify?: true;
   readonly plugins?: true;
+  readonly inputs?: true;
   /** Seconds since the start of the recording, or a date and time. */
   readonly until?: string;
 }
@@ -28,7 +30,7 @@ export async function replay(file: string, options: ReplayOptions, output: Outpu
   try {
     recording = replaying.readRecording(file);
     const outcome = await run(replaying, recording, options, output);
-    if (outcome.difference !== undefined) {
+    if (outcome?.difference !== undefined) {
       const { timeUs, kind, text } = outcome.difference;
       throw failed(
         `the replay differs from the recording at ${(timeUs / 1e6).toFixed(6)} s, in ${kind}: ${text}. ` +
@@ -48,9 +50,9 @@ async function run(
   recording: Recording,
   options: ReplayOptions,
   output: Output,
-): Promise<ReplayOutcome> {
+): Promise<ReplayOutcome | undefined> {
   const untilUs = options.until === undefined ? undefined : readUntil(options.until, recording.header.startedMs);
-  const { header, durationUs, inputs, stop } = recording;
+  const { header, durationUs, inputs, stop, newest } = recording;
   const { version, startedMs } = header;
   const { nodeId } = header.options;
   const seconds = durationUs / 1e6;
@@ -58,8 +60,37 @@ async function run(
   const report = (event: object, text: string): void => show(output, options, event, () => text);
   report(
     { kind: 'recording', nodeId, version, timeMs: startedMs, seconds, inputs, stop },
-    `-- node ${nodeId}, from ${formatTime(startedMs, 'hires')}, ${seconds.toFixed(3)} s; ${STOP_REASONS[stop]}`,
+    `-- node ${nodeId}, from ${formatTime(startedMs, 'hires')}, ${seconds.toFixed(3)} s${newest ? ' and a newest part' : ''}; ${STOP_REASONS[stop]}`,
   );
+  const isDetailed = options.inputs === true;
+  const showNewest = (): void => {
+    if (newest === undefined || (untilUs ?? Infinity) < newest.first.timeUs) return;
+    const timeMs = startedMs + newest.first.timeUs / 1000;
+    const gap = `the inputs since ${formatTime(startedMs + durationUs / 1000, 'hires')} were overwritten or are damaged`;
+    report(
+      { kind: 'gap', timeMs },
+      noteAt(timeMs, `${gap}; the newest part follows as it was recorded, without a replay`),
+    );
+    const lines = newest.lines();
+    let line = lines.next();
+    const showLines = (untilMs: number): void => {
+      for (; !line.done && line.value.timeMs <= untilMs; line = lines.next()) {
+        const { timeMs: atMs, severity, subsystem, text } = line.value;
+        if (atMs >= Math.floor(timeMs))
+          report(...logged(atMs, SEVERITIES.indexOf(severity as Severity), subsystem, text));
+      }
+    };
+    for (const input of recordedInputs(newest, -1, untilUs, isDetailed)) {
+      showLines(startedMs + input.timeUs / 1000);
+      report(...told(startedMs, input, isDetailed));
+    }
+    showLines(startedMs + (untilUs ?? Infinity) / 1000);
+  };
+  if (isDetailed) {
+    for (const input of recordedInputs(recording, -1, untilUs, true)) report(...told(startedMs, input, true));
+    showNewest();
+    return undefined;
+  }
   if (version !== packageVersion() && !options.json) {
     output.err(`warning: Chorale ${version} recorded this, and ${packageVersion()} may behave differently`);
   }
@@ -75,13 +106,11 @@ async function run(
   });
   const outcome = await daemon.replay.run(untilUs);
   if (outcome.difference !== undefined && !verified) {
-    for (const { timeUs, subsystem, text } of recordedInputs(recording, outcome.timeUs, untilUs)) {
-      const timeMs = startedMs + timeUs / 1000;
-      report({ kind: 'told', timeMs, subsystem, text }, noteAt(timeMs, `input: [${subsystem}] ${text}`));
-    }
+    for (const input of recordedInputs(recording, outcome.timeUs, untilUs)) report(...told(startedMs, input, false));
   }
   const { timeMs, node } = daemon.replay;
   report(...state(timeMs, node.dump()));
+  showNewest();
   const equal = verified ? `; outputs equal at all of ${outcome.compared} comparisons` : '';
   const summary = `-- replayed ${outcome.inputs} inputs, ${(outcome.timeUs / 1e6).toFixed(3)} s${equal}`;
   report({ kind: 'end', timeMs, stop, verified, ...outcome }, outcome.difference === undefined ? summary : '');
@@ -96,6 +125,13 @@ const noteAt = (timeMs: number, text: string): string => `${formatTime(timeMs, '
 /** As with `chorale dump`, the format of the state is not stable. */
 function state(timeMs: number, dump: unknown): Shown {
   return [{ kind: 'state', timeMs, dump }, noteAt(timeMs, `the state:\n${plainJson(dump, 2)}`)];
+}
+
+function told(startedMs: number, { timeUs, subsystem, text, bytes }: RecordedInput, hasBytes: boolean): Shown {
+  const event = { kind: 'told', timeMs: startedMs + timeUs / 1000, subsystem, text };
+  const note = noteAt(event.timeMs, `input: [${subsystem}] ${text}`);
+  if (!hasBytes || bytes === undefined) return [event, note];
+  return [{ ...event, base64: Buffer.from(bytes).toString('base64') }, `${note}, ${bytes.length} bytes`];
 }
 
 function logged(timeMs: number, rank: number, subsystem: string, text: string): Shown {

@@ -6,6 +6,7 @@ import type { OrderedNode } from '../../daemon/log/recent-lines.js';
 import { recordedInputs } from '../../daemon/recorder/recorded-inputs.js';
 import { RecordingError, readRecording, type Recording } from '../../daemon/recorder/recording.js';
 import { LogError, type LogEntry, type Place, type PlacedEntry } from './entry.js';
+import { recordReader } from './records.js';
 
 /** The log of a recorded node, produced by replaying the recording as far as lines are consumed. */
 export async function* recordingLog(
@@ -49,7 +50,18 @@ export async function* recordingLog(
         const timeMs = recording.header.startedMs + atUs / 1000;
         yield entryAt({ timeMs, severity: 'info', ...line, nodeId, source: path }, place);
       }
-    } else if (recording.stop !== 'closed' && untilUs === undefined) notice?.(`${path}: ${ENDS[recording.stop]}`);
+    }
+    const { newest, durationUs, stop } = recording;
+    if (newest !== undefined && (untilUs ?? Infinity) > durationUs) {
+      const [from, to] = [durationUs, newest.first.timeUs].map((us) => (us / 1e6).toFixed(3));
+      notice?.(
+        `${path}: the inputs from ${from} s to ${to} s were overwritten or are damaged, and lines of that time are missing`,
+      );
+      const read = recordReader(path);
+      // The first marks repeat lines that the replay has had.
+      for (const line of newest.lines()) if (line.timeMs > replay.timeMs) yield read(line);
+    }
+    if (difference === undefined && stop !== 'closed' && untilUs === undefined) notice?.(`${path}: ${ENDS[stop]}`);
   } catch (error) {
     if (error instanceof RecordingError) throw new LogError(error.message, { cause: error });
     throw error;

@@ -23,7 +23,7 @@ export const NO_RECORDER: RecorderPart = {
 /** The flight recorder, if one is configured. It wraps the node's bindings. */
 export const recorderPart = definePart(recorderKey, {
   uses: { network: networkPart, options: dependencies.options },
-  create: (daemon, { network, options: { code } }): RecorderPart => {
+  create: (daemon, { network, options: { code, recent } }): RecorderPart => {
     const { keys, bindings } = network;
     const { options, transport } = bindings;
     // A replay must not import the plugins that this node has started without.
@@ -38,6 +38,7 @@ export const recorderPart = definePart(recorderKey, {
       options,
       transport.frames,
       daemon.log,
+      recent,
     );
     if (code !== undefined) code.onChange = (changed) => recorder?.command('code', changed, () => undefined);
     if (recorder === undefined) return NO_RECORDER;

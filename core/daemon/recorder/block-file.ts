@@ -2,11 +2,13 @@ import { close, writeSync, writev } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { messageOf } from '../../base/errors.js';
 import { createRecorderFile } from './create-file.js';
-import { BLOCK_HEADER_BYTES, DATA_BLOCK, END_BLOCK, MAGIC, type StopReason } from './format.js';
+import { BLOCK_HEADER_BYTES, DATA_BLOCK, END_BLOCK, MAGIC, MARK_BLOCK, type StopReason } from './format.js';
 
 const BLOCK_BYTES = 64 * 1024;
-/** The recording stops when this many blocks (8 MiB) are waiting for the disk. */
-const MAX_PENDING_BLOCKS = 128;
+/** The recording stops when this much memory is waiting for the disk. */
+const MAX_PENDING_BYTES = 128 * BLOCK_BYTES;
+/** The least space that is worth overwriting. It holds the longest mark. */
+const MIN_OVERWRITTEN_BYTES = 4 * BLOCK_BYTES;
 /** A partial block is written after this time, which bounds the loss if the process is killed. */
 const FLUSH_MS = 1000;
 /** Size of the end block. */
@@ -21,7 +23,10 @@ interface Writing {
   readonly position: number;
 }
 
-/** A size-limited file that is written asynchronously in blocks. A slow or full disk stops the recording, not the node. */
+/**
+ * A file that is written asynchronously in blocks. At its size limit, new blocks replace the oldest of its second half. A slow or full disk
+ * stops the recording, not the node.
+ */
 export class BlockFile {
   /** The block being filled; its data starts at BLOCK_HEADER_BYTES. */
   block: Buffer = Buffer.allocUnsafe(BLOCK_BYTES);
@@ -29,7 +34,14 @@ export class BlockFile {
   at = BLOCK_HEADER_BYTES;
   /** Set once the recording has stopped. */
   stopReason: StopReason | undefined;
+  isOverwriting = false;
   private readonly file: number;
+  /** The position of the first block that may be overwritten. */
+  private middle: number | undefined;
+  private headerBlocks = Infinity;
+  private size = MAGIC.length;
+  private unmarkedBytes = Infinity;
+  private pendingBytes = 0;
   private position = MAGIC.length;
   private number = 0;
   private readonly idle: Buffer[] = [];
@@ -55,7 +67,31 @@ export class BlockFile {
 
   /** The current file size. */
   get bytes(): number {
-    return this.position;
+    return this.size;
+  }
+
+  /** Whether the blocks that are written now may outlast those before them. */
+  get needsMarks(): boolean {
+    return this.middle !== undefined && this.stopReason === undefined;
+  }
+
+  /** The blocks before the oldest mark cannot be read, so marks must be close enough to make that a small loss. */
+  get isMarkDue(): boolean {
+    return this.unmarkedBytes >= Math.min(this.limit / 16, 4 * BLOCK_BYTES);
+  }
+
+  /** The blocks so far, with the one being filled, are never overwritten. */
+  endHeader(): void {
+    this.headerBlocks = this.number + 1;
+  }
+
+  mark(json: string): void {
+    this.flush();
+    if (this.stopReason !== undefined) return;
+    const block = Buffer.allocUnsafe(BLOCK_HEADER_BYTES + Buffer.byteLength(json));
+    block.write(json, BLOCK_HEADER_BYTES);
+    if (this.makeRoom(block.length)) this.send(block, MARK_BLOCK, block.length);
+    this.unmarkedBytes = 0;
   }
 
   /** Makes room for up to `length` bytes, at most 64, in the block. */
@@ -111,17 +147,23 @@ export class BlockFile {
       return;
     }
     const { block, at } = this;
-    if (this.position + BLOCK_BYTES + END_BYTES > this.limit) {
-      this.stop('full', `the file has reached its limit of ${this.limit} bytes (system.flight_recorder_limit)`);
-      return;
-    }
-    if (this.writing.length >= MAX_PENDING_BLOCKS) {
-      this.stop('behind', `the disk is too slow`);
-      return;
-    }
+    if (!this.makeRoom(at)) return;
     this.block = this.idle.pop() ?? Buffer.allocUnsafe(BLOCK_BYTES);
     this.at = BLOCK_HEADER_BYTES;
     this.send(block, DATA_BLOCK, at);
+  }
+
+  /** Moves to where a block of this length fits, or stops the recording. */
+  private makeRoom(length: number): boolean {
+    const { position, limit } = this;
+    if (this.number >= this.headerBlocks && position >= limit / 2 && limit - position >= MIN_OVERWRITTEN_BYTES)
+      this.middle ??= position;
+    const fits = position + length + END_BYTES <= limit;
+    if (this.pendingBytes >= MAX_PENDING_BYTES) this.stop('behind', `the disk is too slow`);
+    else if (!fits && this.middle === undefined)
+      this.stop('full', `the file has reached its limit of ${limit} bytes (system.flight_recorder_limit)`);
+    else if (!fits) [this.position, this.isOverwriting] = [this.middle!, true];
+    return this.stopReason === undefined;
   }
 
   private send(block: Buffer, kind: number, length: number): void {
@@ -131,13 +173,19 @@ export class BlockFile {
     block.writeUInt32LE(crc32(block.subarray(BLOCK_HEADER_BYTES, length)), 12);
     this.writing.push({ block, length, position: this.position });
     this.position += length;
+    this.size = Math.max(this.size, this.position);
+    this.unmarkedBytes += length;
+    this.pendingBytes += block.length;
     this.write();
   }
 
   /** One write at a time, so that a hung disk blocks only one thread of the pool. */
   private write(): void {
     if (this.inFlight > 0 || this.writing.length === 0) return;
-    const blocks = this.writing.map(({ block, length }) => block.subarray(0, length));
+    const turn = this.writing.findIndex(({ position }, i) => i > 0 && position <= this.writing[i - 1]!.position);
+    const blocks = this.writing
+      .slice(0, turn < 0 ? undefined : turn)
+      .map(({ block, length }) => block.subarray(0, length));
     this.inFlight = blocks.length;
     this.sinceMs = performance.now();
     const total = blocks.reduce((sum, block) => sum + block.length, 0);
@@ -146,6 +194,7 @@ export class BlockFile {
 
   private written(total: number, error: NodeJS.ErrnoException | null, written: number): void {
     for (const { block } of this.writing.splice(0, this.inFlight)) {
+      this.pendingBytes -= block.length;
       if (block.length === BLOCK_BYTES) this.idle.push(block);
     }
     this.inFlight = 0;

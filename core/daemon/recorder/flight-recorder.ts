@@ -1,13 +1,17 @@
 import type { Clock, Timer } from '../../base/clock.js';
+import type { LogRecord } from '../../client/protocol/overview.js';
 import type { FrameMemory } from '../../totem/net/frame-memory.js';
 import type { FrameBatch } from '../../totem/net/transport.js';
 import { BlockFile } from './block-file.js';
-import { OUTPUTS, Tag, toJson, type RecordingHeader, type StopReason } from './format.js';
+import { OUTPUTS, Tag, toJson, type Mark, type RecordingHeader, type StopReason } from './format.js';
 import { OutputDigest } from './output-digest.js';
 
 /** Maximum number of inputs, and of microseconds, between two output digests. */
 const DIGEST_INPUTS = 64;
 const DIGEST_US = 1_000_000;
+
+/** The log lines of one mark. Even the longest ones fit into the smallest file. */
+const MARK_LINES = 32;
 
 /** Maximum size of an encoded number. */
 const NUMBER_BYTES = 9;
@@ -24,6 +28,8 @@ export interface FlightRecorderOptions {
   /** The node's real frame memory. */
   readonly frames: FrameMemory;
   readonly header: Pick<RecordingHeader, 'version' | 'startedMs' | 'options' | 'outside' | 'composition'>;
+  /** At most `limit` of the lines that the log still has, from behind the one with this number. */
+  readonly lines?: (after: number, limit: number) => readonly LogRecord[];
   /** Called with a log line if the recording stops before the node does. */
   readonly stopped: (text: string) => void;
 }
@@ -31,7 +37,7 @@ export interface FlightRecorderOptions {
 export interface FlightRecorderStatus {
   readonly file: string;
   readonly bytes: number;
-  readonly state: 'recording' | StopReason;
+  readonly state: 'recording' | 'overwriting' | StopReason;
 }
 
 /**
@@ -63,6 +69,11 @@ export class FlightRecorder {
   private digestUs = 0;
   private calls = 0;
   private timers = 0;
+  private connections = 0;
+  private readonly startUs: number;
+  private readonly lines: FlightRecorderOptions['lines'];
+  private markUs = 0;
+  private markedLine = 0;
 
   /** Throws the system's error if the file cannot be written. */
   constructor(options: FlightRecorderOptions) {
@@ -75,14 +86,17 @@ export class FlightRecorder {
       options.stopped(`the flight recorder has stopped (${reason}): ${text}. ${rest}.`);
     });
     this.lastUs = this.readUs();
-    this.digestUs = this.lastUs;
+    this.digestUs = this.startUs = this.lastUs;
+    this.lines = options.lines;
     const { slotBytes, slots, largeSlots } = frames.lent;
     const whole: RecordingHeader = { ...header, clockUs: this.lastUs, slotBytes, slots, largeSlots };
     this.text(toJson(whole));
+    this.file.endHeader();
   }
 
   get status(): FlightRecorderStatus {
-    return { file: this.file.path, bytes: this.file.bytes, state: this.file.stopReason ?? 'recording' };
+    const { path, bytes, stopReason, isOverwriting } = this.file;
+    return { file: path, bytes, state: stopReason ?? (isOverwriting ? 'overwriting' : 'recording') };
   }
 
   /** Reads the clock in whole microseconds, so that a replay reproduces the value exactly. */
@@ -110,6 +124,7 @@ export class FlightRecorder {
     const now = this.readUs();
     if (this.outs === 0) {
       if (++this.inputs % DIGEST_INPUTS === 0 || now - this.digestUs >= DIGEST_US) this.writeDigest(now);
+      if (this.file.needsMarks && (this.file.isMarkDue || now - this.markUs >= DIGEST_US)) this.mark();
     } else if (!this.outWritten) {
       this.value(Tag.OUT, this.quietOuts);
       this.quietOuts = 0;
@@ -117,6 +132,7 @@ export class FlightRecorder {
     }
     this.value(tag, now - this.lastUs);
     this.lastUs = now;
+    if (tag === Tag.OPEN || tag === Tag.OPEN_GRANTED) this.connections++;
   }
 
   end(): void {
@@ -237,8 +253,20 @@ export class FlightRecorder {
   /** Ends the recording and writes all pending data synchronously. */
   close(): void {
     if (this.on) this.writeDigest(this.readUs());
+    if (this.on && this.file.needsMarks && this.depth + this.outs === 0) this.mark();
     this.on = false;
     this.file.close();
+  }
+
+  private mark(): void {
+    const { connections } = this;
+    this.markUs = this.lastUs;
+    for (let count = MARK_LINES; count === MARK_LINES;) {
+      const lines = this.lines?.(this.markedLine, MARK_LINES) ?? [];
+      this.file.mark(JSON.stringify({ timeUs: this.lastUs - this.startUs, connections, lines } satisfies Mark));
+      this.markedLine = lines.at(-1)?.number ?? this.markedLine;
+      count = lines.length;
+    }
   }
 
   private writeDigest(nowUs: number): void {

@@ -1,5 +1,6 @@
 import { RETIRED_TAGS } from '../../migrations/files/recordings.js';
 import type { Kept } from '../../base/store.js';
+import type { LogRecord } from '../../client/protocol/overview.js';
 import type { NodeOptions } from '../node/node-options.js';
 
 /**
@@ -10,6 +11,9 @@ import type { NodeOptions } from '../node/node-options.js';
  *
  * An input record begins with the microseconds since the previous input. It is followed by the results of the node's queries to its
  * bindings while it handled that input.
+ *
+ * At its size limit the writer goes on in the middle of the file. The first half can still be replayed. The second has the newest blocks,
+ * whose numbers give their order, and marks from which a reader can take up the stream.
  */
 export const MAGIC = Uint8Array.from('chorale flight 1', (char) => char.charCodeAt(0));
 
@@ -18,7 +22,19 @@ export const DATA_BLOCK = 0x62524643;
 /** Ends the recording; its payload is a StopReason. */
 export const END_BLOCK = 0x65524643;
 
-/** The reason a recording ended: the node stopped, the file reached its limit, or the recorder could not continue. */
+/** Stands between two inputs; its payload is a Mark as JSON, and no part of the stream. Only the second half of a file has them. */
+export const MARK_BLOCK = 0x6d524643;
+
+export interface Mark {
+  /** Microseconds since the beginning. */
+  readonly timeUs: number;
+  /** The number of the next connection. */
+  readonly connections: number;
+  /** The log since the previous mark, because no replay can reproduce it once earlier inputs are gone. */
+  readonly lines: readonly LogRecord[];
+}
+
+/** The reason a recording ended: the node stopped, the header left no room in the file, or the recorder could not continue. */
 export type StopReason = 'closed' | 'full' | 'behind' | 'write failed' | 'reentered';
 
 export const STOP_REASONS: readonly StopReason[] = ['closed', 'full', 'behind', 'write failed', 'reentered'];

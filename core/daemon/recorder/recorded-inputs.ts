@@ -3,6 +3,7 @@ import { byteOrderOf, FrameType, frameTypeOf } from '../../totem/wire/header.js'
 import { decodeCommitToken } from '../../totem/wire/membership.js';
 import { OrfToken } from '../../totem/wire/orf-token.js';
 import { Tag } from './format.js';
+import type { NewestPart } from './newest-part.js';
 import { BadRecord, type RecordCursor } from './record-cursor.js';
 import { isInput, skipFields, type Recording } from './recording.js';
 
@@ -13,6 +14,8 @@ export interface RecordedInput {
   /** A log subsystem, such as TOTEM. */
   readonly subsystem: string;
   readonly text: string;
+  /** A frame, a request, or the JSON of a command. */
+  readonly bytes?: Uint8Array;
   /** The ring of the last token, its members if known, and the token's sequence number. */
   readonly place: { readonly ring: RingId; readonly members: readonly number[]; readonly sequence: number } | undefined;
 }
@@ -26,11 +29,18 @@ const SIMPLE = new Map<number, string>([
 
 /**
  * Lists ring changes, client connections and the daemon's commands without a replay, for a version that would behave differently from
- * the recorded node.
+ * the recorded node, and for a newest part.
+ * @param isDetailed lists each frame, request and event from outside too
  */
-export function* recordedInputs(recording: Recording, afterUs: number, untilUs = Infinity): Generator<RecordedInput> {
-  const cursor = recording.records();
-  const reader = new InputReader(cursor);
+export function* recordedInputs(
+  part: Recording | NewestPart,
+  afterUs: number,
+  untilUs = Infinity,
+  isDetailed = false,
+): Generator<RecordedInput> {
+  const cursor = part.records();
+  const { timeUs = 0, connections = 0 } = 'first' in part ? part.first : {};
+  const reader = new InputReader(cursor, timeUs, connections, isDetailed);
   try {
     while (!cursor.done) {
       for (const input of reader.next()) {
@@ -39,22 +49,25 @@ export function* recordedInputs(recording: Recording, afterUs: number, untilUs =
       }
     }
   } catch (error) {
-    // The recording was validated before, but the file may have changed since.
+    // A newest part may end within a record, and a running node may have overwritten any part since it was validated.
     if (!(error instanceof BadRecord)) throw error;
   }
 }
 
 class InputReader {
-  private timeUs = 0;
   private ring: RingId | undefined;
   private members: readonly number[] = [];
   private sequence = 0;
   private forming = '';
-  private connections = 0;
   private readonly programs = new Map<number, readonly [service: string, pid: number]>();
   private readonly token = new OrfToken();
 
-  constructor(private readonly cursor: RecordCursor) {}
+  constructor(
+    private readonly cursor: RecordCursor,
+    private timeUs: number,
+    private connections: number,
+    private readonly isDetailed: boolean,
+  ) {}
 
   /** The inputs that the next record describes, usually none. */
   next(): RecordedInput[] {
@@ -63,7 +76,19 @@ class InputReader {
     if (isInput(tag) || tag === Tag.NOW) this.timeUs += cursor.number();
     switch (tag) {
       case Tag.RECEIVE:
-        return Array.from({ length: cursor.number() }, () => this.frame(cursor.field())).flat();
+        return Array.from({ length: cursor.number() }, () => cursor.field()).flatMap((bytes) => [
+          ...this.frame(bytes),
+          ...(this.isDetailed ? this.line('TOTEM', `Frame: ${frameName(bytes)}`, bytes) : []),
+        ]);
+      case Tag.REQUEST: {
+        const [service, client] = this.program(cursor.number());
+        const bytes = cursor.field();
+        return this.isDetailed ? this.line(service, `${client} sends a request`, bytes) : [];
+      }
+      case Tag.COMMAND: {
+        const [name, bytes] = [cursor.text(), cursor.field()];
+        return this.isDetailed || name !== 'outside' ? this.line('MAIN', `Command: ${name}`, bytes) : [];
+      }
       case Tag.INTERFACE:
         return this.line('TOTEM', `The network interface is ${cursor.number() === 1 ? 'up' : 'down'}`);
       case Tag.OPEN:
@@ -77,9 +102,9 @@ class InputReader {
       }
       case Tag.CLOSE: {
         const number = cursor.number();
-        const [service, pid] = this.programs.get(number) ?? ['ipc', 0];
+        const [service, client] = this.program(number);
         this.programs.delete(number);
-        return this.line(service.toUpperCase(), `Process ${pid} disconnects`);
+        return this.line(service, `${client} disconnects`);
       }
       case Tag.ENDED:
         return this.line('TOTEM', `The process of node ${cursor.number()} is reported to have exited`);
@@ -116,8 +141,20 @@ class InputReader {
     }
   }
 
-  private line(subsystem: string, text: string): RecordedInput[] {
-    const { timeUs, ring, members, sequence } = this;
-    return [{ timeUs, subsystem, text, place: ring && { ring, members, sequence } }];
+  /** The subsystem and the name of a connection, which may be older than a newest part. */
+  private program(number: number): [subsystem: string, name: string] {
+    const [service = 'ipc', pid] = this.programs.get(number) ?? [];
+    return [service.toUpperCase(), pid === undefined ? `Connection ${number}` : `Process ${pid}`];
   }
+
+  private line(subsystem: string, text: string, bytes?: Uint8Array): RecordedInput[] {
+    const { timeUs, ring, members, sequence } = this;
+    return [{ timeUs, subsystem, text, ...(bytes && { bytes }), place: ring && { ring, members, sequence } }];
+  }
+}
+
+function frameName(bytes: Uint8Array): string {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const type = byteOrderOf(view, 0, bytes.length) === undefined ? undefined : frameTypeOf(view, 0);
+  return Object.entries(FrameType).find(([, one]) => one === type)?.[0] ?? 'unknown';
 }

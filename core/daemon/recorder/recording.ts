@@ -11,6 +11,7 @@ import {
   type RecordingHeader,
   type StopReason,
 } from './format.js';
+import { newestPart, type NewestPart } from './newest-part.js';
 import { BadRecord, RecordCursor } from './record-cursor.js';
 import { RecordingBlocks, type ReadChunk } from './recording-blocks.js';
 
@@ -30,6 +31,8 @@ export interface Recording {
   /** Microseconds from the beginning to the last input. */
   readonly durationUs: number;
   readonly inputs: number;
+  /** Missing if the replayable part is all that there is. */
+  readonly newest: NewestPart | undefined;
   /** A cursor from the first record to the end of the replayable part. */
   records(): RecordCursor;
   close(): void;
@@ -68,7 +71,8 @@ export function checkRecording(chunk: ReadChunk, close: () => void, name: string
     replayed.field(); // The header.
     return replayed;
   };
-  return { header, stop: blocks.stop, ...scanned, records, close };
+  const newest = blocks.stop === 'cut off' ? newestPart(chunk, blocks.at, blocks.number) : undefined;
+  return { header, stop: newest?.stop ?? blocks.stop, newest, ...scanned, records, close };
 }
 
 function openFile(path: string): number {

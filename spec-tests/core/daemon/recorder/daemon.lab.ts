@@ -200,6 +200,27 @@ describe('the flight recorder of choraled', function () {
     );
   });
 
+  it('has the last log lines and requests of a full recording', async () => {
+    appendFileSync(cluster.configFile(1), 'system {\nflight_recorder_limit: 1048576\n}\n');
+    const daemon = cluster.start(1);
+    await daemon.isWith(cluster, [1]);
+    const texts = Array.from({ length: 100 }, () => 'x'.repeat(8000));
+    for (const last of ['early', 'middle', 'the last words'])
+      well(await cluster.command(1, 'cpg', 'send', 'group', ...texts, last));
+    daemon.child.kill('SIGTERM');
+    await daemon.ended();
+    expect(statSync(file(1)).size).to.be.at.most(1048576);
+    const replayed = await replay(1);
+    well(replayed);
+    expect(replayed.stdout).to.match(/were overwritten[^]*Command: plannedStop[^]*outputs equal/);
+    const log = await run(CHORALE, ['log', file(1)], cluster.env);
+    expect(log.stderr).to.contain('were overwritten');
+    expect(log.stdout).to.match(/A new membership[^]*SIGTERM/);
+    const inputs = eventsOf(await run(CHORALE, ['replay', file(1), '--inputs', '--json'], cluster.env));
+    const contents = inputs.map(({ base64 = '' }) => Buffer.from(base64 as string, 'base64').toString()).join();
+    expect(contents.includes('the last words') && !contents.includes('early')).to.equal(true);
+  });
+
   it('keeps the recording before it, stops where it is told to, and shows the state there', async () => {
     for (let life = 0; life < 2; life++) {
       const daemon = cluster.start(1);

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { requestMessage } from '../../../../core/client/protocol/client-message.js';
 import { silentLogger } from '../../../../core/base/logger.js';
@@ -14,6 +15,7 @@ import {
   RecordingError,
   type Recording,
 } from '../../../../core/daemon/recorder/recording.js';
+import { recordedInputs } from '../../../../core/daemon/recorder/recorded-inputs.js';
 import { Replay, type ReplayOutcome } from '../../../../core/daemon/recorder/replay.js';
 import { cpgPlugin } from '../../../../core/services/cpg/index.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../../core/totem/srp/parameters.js';
@@ -216,7 +218,37 @@ describe('a recording', () => {
     expect(() => readRecording(directory)).to.throw(RecordingError, /not a regular file/);
   });
 
-  it('is bounded: it ends in good order when it has all its bytes, and the node goes on', async () => {
+  it('keeps its beginning and its newest part when it is full', async () => {
+    const cluster = new RecordedCluster([1, 2], () => [echo()]);
+    cluster.limit = 2 ** 20;
+    cluster.startAll();
+    await cluster.formed(1, 2);
+    const connection = cluster.node(1).connect('echo');
+    for (let i = 0; i < 150; i++) {
+      void connection.request(requestMessage(0, Buffer.alloc(8000 + i * 7, `<${i}>`)));
+      await cluster.clock.advance(30);
+      await setImmediate();
+    }
+    expect(cluster.node(1).dump()['recorder']).to.include({ state: 'overwriting' });
+    cluster.close();
+    expect(statSync(cluster.file(1)).size).to.be.at.most(cluster.limit);
+    const recording = readRecording(cluster.file(1));
+    const requests = (part: Parameters<typeof recordedInputs>[0]): number[] =>
+      [...recordedInputs(part, 0, Infinity, true)]
+        .filter(({ text }) => text.endsWith('request'))
+        .map(({ bytes }) => Number(/<(\d+)>/.exec(Buffer.from(bytes!).toString())![1]));
+    const newest = requests(recording.newest!);
+    expect(newest)
+      .to.have.length.within(10, 60)
+      .and.deep.equal(newest.map((_, i) => 150 - newest.length + i));
+    expect(requests(recording).slice(0, 3)).to.deep.equal([0, 1, 2]);
+    expect(recording.stop).to.equal('closed');
+    expect((await replayBytes(recording)).difference).to.equal(undefined);
+    recording.close();
+    cluster.dispose();
+  });
+
+  it('ends in good order if it is too small to keep two parts, and the node goes on', async () => {
     const cluster = new RecordedCluster([1, 2], () => [echo()]);
     cluster.limit = 200_000;
     cluster.startAll();
