@@ -7,6 +7,7 @@ import type { Logger } from '../../base/logger.js';
 import { importsOf } from '../../host/loading/fingerprint.js';
 import { findUp } from '../../host/loading/fresh-url.js';
 import type { PluginImporter } from '../../host/loading/import-plugin.js';
+import { isOwn } from '../../host/loading/own-code.js';
 import { toJson } from './format.js';
 
 /** The files of a plugin, by their real paths, and the symbolic links through which its imports have reached them. */
@@ -40,7 +41,7 @@ export class CodeCollector {
 
   wrap(importPlugin: PluginImporter): PluginImporter {
     return async (place, options) => {
-      if (!isAbsolute(place)) return importPlugin(place, options);
+      if (!isAbsolute(place) || isOwn(place)) return importPlugin(place, options);
       const packed = await pack(place).catch(() => undefined);
       const plugin = await importPlugin(place, options);
       const inHeader = this.onChange
@@ -70,6 +71,7 @@ async function pack(place: string): Promise<string | undefined> {
     wanted.add(findUp(dirname(file), 'package.json') ?? file);
     for (const [, name] of bytes.toString().matchAll(CODE_URL)) wanted.add(resolve(dirname(file), name!));
     for (const { found, packageName } of importsOf(file, bytes)) {
+      if (isOwn(found)) continue;
       wanted.add(found);
       const installed = packageName && findUp(dirname(file), `node_modules/${packageName}`);
       if (!installed) continue;

@@ -1,6 +1,6 @@
 import { lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { attempt } from '../../base/errors.js';
 import { fromJson } from '../../daemon/recorder/format.js';
@@ -61,11 +61,31 @@ function writeTree(plugins: readonly PluginFiles[]): (path: string) => string {
     const installed = name === 'chorale' ? own : findUp(own, `node_modules/${name}`);
     if (installed !== undefined) link(`/node_modules/${name}`, installed);
   }
-  // Today's files stand in for those that the code finds by a computed name.
-  const folders = new Set([...files.keys()].map(dirname));
-  for (const folder of folders) {
-    for (const name of attempt(() => readdirSync(folder)) ?? [])
-      if (name !== 'package.json') link(join(folder, name), join(folder, name));
+  // Today's files stand in for those of the same package that the code finds by a computed name.
+  const folders = new Map<string, string>();
+  for (const path of files.keys()) {
+    const above = foldersAbove(path);
+    const depth = Math.max(
+      0,
+      above.findIndex((folder) => files.has(join(folder, 'package.json'))),
+    );
+    const home = above[depth]!;
+    // An example imports Chorale through the package.json of Chorale itself.
+    const source = nameIn(files.get(join(home, 'package.json'))) === 'chorale' ? own : home;
+    for (const folder of above.slice(0, depth + 1)) folders.set(folder, join(source, relative(home, folder)));
+  }
+  for (const [folder, source] of folders) {
+    for (const name of attempt(() => readdirSync(source)) ?? [])
+      if (name !== 'package.json') link(join(folder, name), join(source, name));
   }
   return inTree;
+}
+
+function foldersAbove(path: string): string[] {
+  const folder = dirname(path);
+  return folder === path ? [] : [folder, ...foldersAbove(folder)];
+}
+
+function nameIn(packageJson: Uint8Array | undefined): unknown {
+  return attempt(() => (JSON.parse(new TextDecoder().decode(packageJson)) as { name?: unknown }).name);
 }

@@ -143,6 +143,8 @@ describe('the flight recorder of choraled', function () {
     for (const id of [50, 51, 52]) writeFileSync(at(`${id}.mjs`), source(id));
     write('first');
     configure(50);
+    const example = join(import.meta.dirname, '../../../../dist/examples/counter/index.js');
+    appendFileSync(cluster.configFile(1), `service {\nname: ${example}\nver: 0\n}\n`);
     const daemon = cluster.start(1);
     await daemon.isWith(cluster, [1]);
     write('second');
