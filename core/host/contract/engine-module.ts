@@ -6,6 +6,8 @@ import { NOTHING, PROVIDERS, tokens, type Providers } from './tokens.js';
 /** A dependency that may come and go while the engine runs. The engine gets a function that returns the present value. */
 export interface LateDependency<T> {
   /** @internal */
+  readonly token: ServiceIdentifier;
+  /** @internal */
   select(providers: Providers): T;
 }
 
@@ -35,14 +37,14 @@ export interface EngineDefinition<
   bindings?(options: Parameters<ContainerModule['load']>[0]): void;
 }
 
-/** Declares a dependency on a service that need not be loaded. Do not keep its engine, because it can be restarted. */
+/** Declares a dependency on a service or a capability that the node may lack. Do not keep an engine, because it can be restarted. */
 export function optional<T>(token: ServiceIdentifier<T>): LateDependency<T | undefined> {
-  return { select: (providers) => providers(token)[0] };
+  return { token, select: (providers) => providers(token)[0] };
 }
 
 /** @internal Declares a dependency on all services that have a role. */
 export function every<T>(token: ServiceIdentifier<T>): LateDependency<readonly T[]> {
-  return { select: (providers) => providers(token) };
+  return { token, select: (providers) => providers(token) };
 }
 
 /** @internal Declares a dependency that only some configurations have. In the others the engine gets undefined. */
@@ -85,6 +87,7 @@ export function definitionOf(module: ContainerModule | undefined): EngineDefinit
   return (module as { readonly definition?: EngineDefinition } | undefined)?.definition;
 }
 
-function isLate(wanted: Dependencies[string]): wanted is LateDependency<unknown> {
+/** @internal */
+export function isLate(wanted: Dependencies[string]): wanted is LateDependency<unknown> {
   return typeof wanted === 'object';
 }

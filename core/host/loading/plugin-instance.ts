@@ -2,7 +2,7 @@ import { toBytes } from '../../base/bytes.js';
 import type { Authority } from '../authority/authority.js';
 import type { NodeAuthority } from '../authority/node-authority.js';
 import { Container, type ServiceIdentifier } from '../contract/container.js';
-import { definitionOf } from '../contract/engine-module.js';
+import { definitionOf, isLate } from '../contract/engine-module.js';
 import { QUORUM, STOP_COORDINATOR } from '../contract/roles.js';
 import { watched, type CallWatch } from '../turns/call-watch.js';
 import {
@@ -43,7 +43,7 @@ import { PluginModule } from './plugin-module.js';
 import type { ServiceEngine } from '../contract/service-engine.js';
 import type { ServiceHostDependencies } from '../service-host.js';
 import { needsSyncLimit } from '../sync/sync-wait.js';
-import { capability, tokens } from '../contract/tokens.js';
+import { PROVIDERS, capability, capabilityNameOf, tokens, type Providers } from '../contract/tokens.js';
 import { Inbox } from '../turns/inbox.js';
 import { ServiceTurns, TurnScheduler } from '../turns/scheduler.js';
 import { WorkLimit } from '../turns/work-limit.js';
@@ -144,6 +144,7 @@ export function createInstance(node: PluginEnvironment, request: LoadRequest, ow
       if (container.isBound(capability(wanted)) || !Object.hasOwn(capabilities, wanted)) continue;
       container.bind(capability(wanted)).toConstantValue(capabilities[wanted]!(user));
     }
+    container.bind(PROVIDERS).toConstantValue(providersFor(node, plugin, user));
     const ofNode = <T>(token: ServiceIdentifier<T>) => createCapability(capabilities, token, user);
     const disk = ofNode(DISK);
     const authority = node.authority.viewFor(user);
@@ -208,6 +209,20 @@ export function createInstance(node: PluginEnvironment, request: LoadRequest, ow
       { cause: error },
     );
   }
+}
+
+/** An optional dependency can be a capability of the node, which the directory does not list. As in `requires`, a plugin's comes first. */
+function providersFor(node: PluginEnvironment, plugin: Plugin, user: CapabilityUser): Providers {
+  const { directory, capabilities = {} } = node;
+  const ofNode = new Map<ServiceIdentifier, readonly unknown[]>();
+  for (const { token } of Object.values(definitionOf(plugin.module)?.uses ?? {}).filter(isLate)) {
+    const name = capabilityNameOf(token);
+    if (name !== undefined && Object.hasOwn(capabilities, name)) ofNode.set(token, [capabilities[name]!(user)]);
+  }
+  return <T>(token: ServiceIdentifier<T>) => {
+    const ofPlugins = directory.values(token);
+    return ofPlugins.length > 0 ? ofPlugins : ((ofNode.get(token) as readonly T[] | undefined) ?? ofPlugins);
+  };
 }
 
 function originOf(node: PluginEnvironment, plugin: Plugin, isReleased: () => boolean): Origin {

@@ -1,6 +1,7 @@
 import { messageOf } from '../../base/errors.js';
 import type { Container, ServiceIdentifier } from '../contract/container.js';
-import { defineModule } from '../contract/engine-module.js';
+import { defineModule, definitionOf, isLate } from '../contract/engine-module.js';
+import { PluginError } from '../contract/errors.js';
 import type { Plugin, PluginContext } from '../contract/plugin.js';
 import type { ServiceEngine } from '../contract/service-engine.js';
 import { capability, tokens } from '../contract/tokens.js';
@@ -35,6 +36,7 @@ export class PluginModule {
         plugin.module!.load({ ...options, bind: this.tracked(options.bind), rebind: this.tracked(options.rebind) }),
       ),
     );
+    this.checkUses();
     return container.get(tokens.ServiceEngine);
   }
 
@@ -44,6 +46,19 @@ export class PluginModule {
       this.container.unbindAsync(id).catch((error: unknown) => {
         this.context.log.log('error', `plugin ${this.plugin.name} has failed in @preDestroy: ${messageOf(error)}`);
       });
+    }
+  }
+
+  /** The load order covers only tokens with a name. A role such as `tokens.Fencing` has none, and inversify's error gives no remedy. */
+  private checkUses(): void {
+    const { container, plugin } = this;
+    for (const [name, wanted] of Object.entries(definitionOf(plugin.module)?.uses ?? {})) {
+      if (isLate(wanted) || container.isBound(wanted)) continue;
+      throw new PluginError(
+        'PLUGIN_UNKNOWN_REQUIREMENT',
+        `plugin ${plugin.name} uses "${name}", whose token the node cannot inject as a required dependency. ` +
+          "Declare it with optional(), or bind it in the module's bindings.",
+      );
     }
   }
 

@@ -80,6 +80,27 @@ describe('engineModule', () => {
     await start();
     expect(() => host().load([{ plugin: user }])).to.throw('plugin user requires "directory"');
   });
+
+  it('injects an optional capability of the node, if the node has it', async () => {
+    let seen: unknown[] = [];
+    const module = engineModule({
+      uses: { workers: optional(tokens.Workers), power: optional(tokens.Power) },
+      create: (_context, { workers, power }) => {
+        seen = [typeof workers()?.run, workers() === workers(), power()];
+        return engineOf(60, 'worker');
+      },
+    });
+    await start(pluginOf(60, 'worker', module));
+    expect(seen).to.deep.equal(['function', true, undefined]);
+  });
+
+  it('names the remedy for a required dependency that can only be optional', async () => {
+    await start();
+    const module = engineModule({ uses: { fencing: tokens.Fencing }, create: () => engineOf(60, 'strict') });
+    expect(() => host().load([{ plugin: pluginOf(60, 'strict', module) }])).to.throw(
+      /uses "fencing".* Declare it with optional\(\)/,
+    );
+  });
 });
 
 // The build checks that each of these seams fails to compile.
