@@ -135,6 +135,14 @@ export class Expiries {
     return deadline && Math.max(0, deadline.due - this.handlerTime());
   }
 
+  /** @internal Announces a passed deadline now, whatever this node's rank, so that the expiry precedes this node's next message. */
+  announceIfDue(key: string): void {
+    const deadline = this.deadlines.get(key);
+    if (deadline === undefined || this.announced.has(key)) return;
+    const now = this.options.clock.now();
+    if (deadline.due <= now) this.announce(deadline, now);
+  }
+
   /** Cancels all expiries. */
   clear(): void {
     this.table.clear();
@@ -264,7 +272,7 @@ export class Expiries {
 
   private check(deadline: Deadline, now: number): void {
     const { options, announced } = this;
-    const { key, stamp, due } = deadline;
+    const { key, due } = deadline;
     const mineAt = Math.max(due, this.backlogSeenAt) + Math.max(0, options.rank()) * RANK_DELAY_MS;
     const isMine = mineAt <= now;
     // The deadline stays until its announcement is delivered. This node's rank may change meanwhile.
@@ -275,9 +283,13 @@ export class Expiries {
       // All were dropped. The others must not take this one in the queue for their own.
       announced.clear();
     }
-    announced.add(key);
+    this.announce(deadline, now);
+  }
+
+  private announce({ key, stamp }: Deadline, now: number): void {
+    this.announced.add(key);
     this.announcedAt = now;
-    options.announce(key, stamp);
+    this.options.announce(key, stamp);
   }
 
   /** Announcements arrive in order, so the earlier ones were dropped. */

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { CkptCluster } from './cluster.js';
+import { A1, CkptCluster, READ, SECOND } from './cluster.js';
 
 describe('retention times of checkpoints that begin together', () => {
   it('end together on all nodes, also on one that joined after the opens', async () => {
@@ -18,5 +18,24 @@ describe('retention times of checkpoints that begin together', () => {
     // Before the other nodes announce what the first one should have.
     await all.ais.quiet(1500);
     expect(all.states(1, 2, 3)).to.deep.equal([{}, {}, {}]);
+  });
+});
+
+describe('a retention time that is shorter than a trip around the ring', () => {
+  it('has passed for the next open or unlink, on any node', async () => {
+    const all = await CkptCluster.of([1, 2, 3]);
+    for (const node of [1, 2, 3]) {
+      const client = await all.process(node);
+      // A simulated call takes no time to reach its node.
+      const pause = () => new Promise<void>((resolve) => client.program.clock.timer(resolve).start(0.002));
+      const calls = [
+        () => client.ckpt.checkpointUnlink('C'),
+        () => client.ckpt.checkpointOpen('C', null, READ, SECOND),
+      ];
+      for (const call of calls) {
+        const checkpoint = await client.open('C', { ...A1, retentionDuration: 1000n });
+        expect(await all.ais.outcome(() => checkpoint.close().then(pause).then<unknown>(call))).to.equal('NOT_EXIST');
+      }
+    }
   });
 });
