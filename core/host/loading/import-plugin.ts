@@ -30,6 +30,8 @@ export type PluginImporter = typeof importPlugin;
 export async function importPlugin(named: string, options: ImportOptions): Promise<Plugin> {
   const where = locatePlugin(named, options);
   const origin = isAbsolute(where) ? new ModuleOrigin(where, await fingerprintOf(where)) : undefined;
+  // Only for such a plugin, because it slows down every stack trace of the thread.
+  if (origin?.hasSourceMap === true) process.setSourceMapsEnabled(true);
   const importFile = () => (options.fresh === true ? importFresh(where) : importOnce(pathToFileURL(where).href));
   let namespace: Record<string, unknown>;
   try {

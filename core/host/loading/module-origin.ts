@@ -1,5 +1,6 @@
 import { pathToFileURL } from 'node:url';
 import { attempt } from '../../base/errors.js';
+import { mappedSources } from './mapped-sources.js';
 import type { Origin } from './origins.js';
 import type { Plugin } from '../contract/plugin.js';
 import { ownFiles } from './syntax-error-location.js';
@@ -9,6 +10,7 @@ const byManifest = new WeakMap<Plugin, ModuleOrigin>();
 /** The work that a plugin's module starts while it is imported. Its errors go to the latest engine of that module. */
 export class ModuleOrigin implements Origin {
   readonly name: string;
+  readonly hasSourceMap: boolean;
   private readonly files: readonly string[];
   private engine: Origin | undefined;
   /** The first error before there was an engine. */
@@ -21,8 +23,10 @@ export class ModuleOrigin implements Origin {
   ) {
     this.name = `plugin ${file}`;
     const paths = [...(attempt(() => ownFiles(file)) ?? [file])];
+    const sources = paths.flatMap(mappedSources);
+    this.hasSourceMap = sources.length > 0;
     // A stack names an ES module by its URL, and a CommonJS one by its path.
-    this.files = paths.flatMap((path) => [path, pathToFileURL(path).href]);
+    this.files = [...paths, ...sources].flatMap((path) => [path, pathToFileURL(path).href]);
   }
 
   /** Undefined for a bundled plugin, and for a manifest that was not imported. */

@@ -3,7 +3,9 @@ import { fileURLToPath } from 'node:url';
 /** A stack names a module by its URL, and a bundle by its path. A program's CommonJS bundle has no URL, and no frame is only Chorale's. */
 const OWN_CODE = (import.meta.url ? ['../../', '../../../plugins/'] : [])
   .map((path) => new URL(path, import.meta.url))
-  .flatMap((url) => [url.href, fileURLToPath(url)]);
+  .flatMap((url) => [url.href, fileURLToPath(url)])
+  // Once a plugin has turned source maps on, the frames of a checkout's build name its sources.
+  .flatMap((folder) => [folder, folder.replace(/dist\/(\w+\/)$/, '$1')]);
 /** Enough for the frames of Node.js between a call of `setTimeout` or the like and an async hook. */
 const CALLER_FRAMES = 7;
 
