@@ -147,11 +147,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** Undefined until the engine serves a direct message. */
   #direct: DirectMessages | undefined;
   readonly #createDirect: () => DirectMessages;
-  private readonly run: number;
-  private readonly ordered: (OrderedHandler | undefined)[] = [];
-  private readonly ownerNames = new OwnerNames();
-  private readonly header = new Uint8Array(OPERATION_BYTES);
-  private readonly headerData = new DataView(this.header.buffer);
+  readonly #run: number;
+  readonly #ordered: (OrderedHandler | undefined)[] = [];
+  readonly #ownerNames = new OwnerNames();
+  readonly #header = new Uint8Array(OPERATION_BYTES);
+  readonly #headerData = new DataView(this.#header.buffer);
 
   constructor(context: PluginContext, identity: EngineIdentity, initial: S) {
     const { id, name, priority = 10, version = 0, generation = 0, catchUp = true, requireQuorum = true } = identity;
@@ -166,8 +166,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.machine = context.machine;
     this.nodeId = context.nodeId;
     // The engine's incarnation. 0 is reserved for "none".
-    this.run = 1 + context.entropy.below(2 ** 32 - 1);
-    this.#clients = new LocalClients(this.nodeId, this.run);
+    this.#run = 1 + context.entropy.below(2 ** 32 - 1);
+    this.#clients = new LocalClients(this.nodeId, this.#run);
     this.#turns = turnsOf(context);
     // A durable operation is applied only when it is committed, however it was delivered.
     this.#isSafeByDefault = identity.safe ?? identity.durable !== true;
@@ -188,7 +188,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.messages = this.#mode.messages;
     this.#createDirect = () => new DirectMessages(context, ownPort, mode);
     const { schema } = identity;
-    if (schema) this.answer(DESCRIBE.id, (owner, call) => this.#clients.reply({ owner, call }, DESCRIBE.reply, schema));
+    if (schema)
+      this.#answer(DESCRIBE.id, (owner, call) => this.#clients.reply({ owner, call }, DESCRIBE.reply, schema));
     context.code?.attach({
       offerChanged: () => mode.offerChanged(),
       localSnapshot: () => synchronous(this.localSnapshot?.(), 'localSnapshot') ?? [],
@@ -340,7 +341,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     refuseAsyncOperation(operation, handle);
     this.#mode.served?.(operation.id);
     const { request } = operation;
-    this.ordered[operation.id] = {
+    this.#ordered[operation.id] = {
       guarantee: this.#guaranteeOf(operation),
       apply: (body, context) => {
         const asked = operation.inPlace === true ? viewed(request, body) : request.decode(body);
@@ -352,7 +353,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     };
     if (operation.isCommand) return this.#refuseClients(operation.id);
     this.flowControlled.add(operation.id);
-    this.answer(operation.id, (owner, call, body) => {
+    this.#answer(operation.id, (owner, call, body) => {
       this.#mode.checkOrdered?.(operation.id);
       // A malformed request is refused here, so that it is never multicast.
       const asked = viewed(request, body);
@@ -362,7 +363,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
         this.orderedRequestSuffix?.(this.#clients.byOwner.get(owner)!, operation.id, call),
         'orderedRequestSuffix',
       );
-      if (!this.send(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
+      if (!this.#send(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
         throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');
       }
     });
@@ -401,7 +402,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected serveLocal<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void {
     checkKind(operation, 'local');
     refuseAsyncOperation(operation, handle);
-    this.answer(operation.id, (owner, call, body) => {
+    this.#answer(operation.id, (owner, call, body) => {
       this.#mode.checkReadable?.();
       const to = { owner, call };
       const reply = handle(operation.request.decode(body), this.#movable.watch(to, handle));
@@ -469,8 +470,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected command<Q>(operation: Operation<Q, unknown> & Exactly<'request', Q>, request: Q): void {
     if ((operation.kind as string) === 'direct') throw new Error(`operation ${operation.id} is direct: use sendTo`);
     const body = operation.request.encode(request);
-    this.writeHeader(operation.id, 0, 0);
-    this.#mode.originate('OPERATION', concat([this.header, body]), this.#guaranteeOf(operation));
+    this.#writeHeader(operation.id, 0, 0);
+    this.#mode.originate('OPERATION', concat([this.#header, body]), this.#guaranteeOf(operation));
   }
 
   /**
@@ -480,7 +481,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected askFor<Q>(operation: Operation<Q, unknown>, request: Q, owner: OwnerId, call = NO_CALL): boolean {
     if (operation.isCommand) throw new Error(`operation ${operation.id} is a command: use command`);
     if (!this.#clients.byOwner.has(owner) || this.ring.synchronizing || !this.#mode.takesChanges) return false;
-    return this.send(operation, call, owner, operation.request.encode(request));
+    return this.#send(operation, call, owner, operation.request.encode(request));
   }
 
   /** Whether the client is connected to this node. */
@@ -531,14 +532,14 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.#movable.byOwner.delete(owner);
     synchronous(this.clientGone?.(owner, client), 'clientGone');
     if (this.#clients.known.delete(owner))
-      this.#mode.originate('GONE', Gone.encode({ run: this.run, connection: client.id }));
+      this.#mode.originate('GONE', Gone.encode({ run: this.#run, connection: client.id }));
   }
 
   stop(): void;
   stop(): Synchronous;
   stop(): void {
     this.#direct?.stop();
-    this.#mode.stop(Gone.encode({ run: this.run }));
+    this.#mode.stop(Gone.encode({ run: this.#run }));
   }
 
   get isTransferring(): boolean {
@@ -605,12 +606,12 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   #refuseClients(id: number): void {
-    this.answer(id, () => {
+    this.#answer(id, () => {
       throw new SaError('ERR_ACCESS', `operation ${id} of service ${this.name} is for nodes only`);
     });
   }
 
-  private answer(id: number, handle: (owner: OwnerId, call: number, body: Uint8Array) => void): void {
+  #answer(id: number, handle: (owner: OwnerId, call: number, body: Uint8Array) => void): void {
     if (this.requests[id] !== undefined) throw new Error(`operation ${id} of ${this.name} is served twice`);
     while (this.requests.length < id) this.requests.push(undefined);
     this.unanswered.add(id);
@@ -630,10 +631,10 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   #execute(message: Uint8Array, sender: number, sequence: number): void {
-    const handler = this.ordered[operationOf(message)]!;
+    const handler = this.#ordered[operationOf(message)]!;
     const call = u32At(message, OperationField.CALL);
     const run = u32At(message, OperationField.RUN);
-    const owner = this.ownerNames.of(sender, run, u32At(message, OperationField.CONNECTION));
+    const owner = this.#ownerNames.of(sender, run, u32At(message, OperationField.CONNECTION));
     const time = timeOf(message);
     const context = { owner, call, node: sender, time, sequence, revision: sequence };
     try {
@@ -645,11 +646,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     }
   }
 
-  private gone({ run, connection }: Gone, sender: number): boolean {
+  #gone({ run, connection }: Gone, sender: number): boolean {
     if (this.participants.get(sender)?.run !== run) return false;
     if (connection !== undefined) {
       const gone = ownerId(sender, run, connection);
-      this.ownerNames.forget(sender, connection);
+      this.#ownerNames.forget(sender, connection);
       this.#ownersGone((owner) => owner === gone, false);
       return true;
     }
@@ -660,21 +661,21 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return true;
   }
 
-  private send<Q>(operation: Operation<Q, unknown>, call: number, owner: OwnerId, body: Uint8Array): boolean {
-    this.writeHeader(operation.id, call, this.#clients.byOwner.get(owner)!.id);
-    return this.#mode.submit([this.header, body], this.#guaranteeOf(operation), owner, call);
+  #send<Q>(operation: Operation<Q, unknown>, call: number, owner: OwnerId, body: Uint8Array): boolean {
+    this.#writeHeader(operation.id, call, this.#clients.byOwner.get(owner)!.id);
+    return this.#mode.submit([this.#header, body], this.#guaranteeOf(operation), owner, call);
   }
 
   #guaranteeOf({ safe = this.#isSafeByDefault }: Pick<Operation<unknown, unknown>, 'safe'>): Guarantee {
     return safe ? Guarantee.SAFE : Guarantee.AGREED;
   }
 
-  private writeHeader(operation: number, call: number, connection: number): void {
-    const data = this.headerData;
+  #writeHeader(operation: number, call: number, connection: number): void {
+    const data = this.#headerData;
     data.setUint32(OperationField.ID, operation, true);
     data.setUint32(OperationField.CALL, call, true);
     data.setUint32(OperationField.CONNECTION, connection, true);
-    data.setUint32(OperationField.RUN, this.run, true);
+    data.setUint32(OperationField.RUN, this.#run, true);
     data.setBigInt64(OperationField.TIME, this.machine.epochNs(), true);
   }
 
@@ -683,7 +684,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return {
       id: this.id,
       name: this.name,
-      run: this.run,
+      run: this.#run,
       generation,
       clients: this.#clients,
       defersMessages: () => (this as ServiceEngine).defersMessages === true,
@@ -693,7 +694,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
         Object.assign(this, members);
         this.#direct?.wake();
       },
-      guaranteeOf: (operation) => this.ordered[operation]?.guarantee,
+      guaranteeOf: (operation) => this.#ordered[operation]?.guarantee,
       rank: () => this.expiryRank?.() ?? [...this.participants.keys()].indexOf(this.nodeId),
       announce: (key, stamp) => this.#mode.originate('EXPIRED', Expired.encode({ key, stamp })),
       announcement: () => synchronous(this.announcement(), 'announcement'),
@@ -719,7 +720,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
         this.#execute(message, sender, sequence);
         this.#quorum?.executed();
       },
-      onGone: (gone, sender) => this.gone(gone, sender),
+      onGone: (gone, sender) => this.#gone(gone, sender),
       onExpired: ({ key, stamp }, sequence) => {
         if (this.expiries.take(key, stamp)) synchronous(this.expired?.(key, sequence), 'expired');
       },

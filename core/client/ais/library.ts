@@ -16,6 +16,9 @@ import { lockHoldersOf, type LockHolder } from './lock-holders.js';
 import { SA_TIME_END, timeoutMs, type SaTime } from '../protocol/ais/time.js';
 import { negotiateVersion, type SaVersion } from '../protocol/ais/version.js';
 
+/** The key of a handle's call counter, which a subclass cannot replace by accident, and a test can move to its wrap. */
+export const LAST_CALL = Symbol.for('chorale:last-call');
+
 /** The dependencies of an AIS library. */
 export interface LibraryBindings {
   /** Connects to a service of the node. Rejects with a CsError or SaError. */
@@ -59,6 +62,7 @@ export interface LibraryDescription<C extends object, H extends AisHandle<C>> {
 export class AisLibrary<C extends object, H extends AisHandle<C>> {
   /** @internal The library's handles of all types. */
   readonly handles: HandleDatabase;
+  readonly #description: LibraryDescription<C, H>;
   /** @internal */
   readonly type: HandleType<H>;
   /** @internal All libraries of a program share this set. */
@@ -67,10 +71,11 @@ export class AisLibrary<C extends object, H extends AisHandle<C>> {
   readonly processId: string;
 
   constructor(
-    private readonly description: LibraryDescription<C, H>,
+    description: LibraryDescription<C, H>,
     /** @internal */
     readonly bindings: LibraryBindings,
   ) {
+    this.#description = description;
     this.lockHolders = lockHoldersOf(bindings);
     this.handles = new HandleDatabase(bindings.entropy);
     this.type = new HandleType(`handle of the ${description.service} library`);
@@ -92,7 +97,7 @@ export class AisLibrary<C extends object, H extends AisHandle<C>> {
     version: SaVersion,
     { dispatch = 'manual' }: InitializeOptions = {},
   ): Promise<H> {
-    const { service, versions, create } = this.description;
+    const { service, versions, create } = this.#description;
     const served = negotiateVersion(version, versions);
     const copy = { ...callbacks } as Readonly<Partial<C>>;
     for (const [name, callback] of Object.entries(copy)) {
@@ -157,33 +162,34 @@ export abstract class AisHandle<C extends object> {
   protected readonly handles: HandleDatabase;
   /** See `AisLibrary.processId`. */
   protected readonly processId: string;
-  private readonly connection: ServiceConnection;
-  private readonly pending: CallbackQueue;
-  private readonly requests: RequestWriter;
+  readonly #connection: ServiceConnection;
+  readonly #pending: CallbackQueue;
+  readonly #requests: RequestWriter;
   /** Set when the daemon has offered batches. */
   #batches: BatchWriter | undefined;
   readonly #events = new EventReader();
-  private readonly calls = new Map<number, Done>();
-  private readonly notices = new Map<number, (body: Uint8Array) => void>();
+  readonly #calls = new Map<number, Done>();
+  readonly #notices = new Map<number, (body: Uint8Array) => void>();
   /** The handles of objects opened through this handle, with their cleanup functions. */
-  private readonly objects = new Map<bigint, () => void>();
-  private lastCall: number;
-  private state: 'open' | 'lost' | 'finalized' = 'open';
+  readonly #objects = new Map<bigint, () => void>();
+  /** @internal */
+  [LAST_CALL]: number;
+  #state: 'open' | 'lost' | 'finalized' = 'open';
 
   constructor(session: Session<C>) {
     const { library, connection, callbacks, version, dispatch } = session;
-    this.connection = connection;
-    this.requests = new RequestWriter(connection.canBatch === true);
+    this.#connection = connection;
+    this.#requests = new RequestWriter(connection.canBatch === true);
     this.callbacks = callbacks;
     this.version = version;
     this.clock = library.bindings.clock;
-    this.lastCall = counterStart(library.bindings, CALLS);
+    this[LAST_CALL] = counterStart(library.bindings, CALLS);
     this.processId = library.processId;
     this.handles = library.handles;
-    this.pending = new CallbackQueue(dispatch === 'automatic');
+    this.#pending = new CallbackQueue(dispatch === 'automatic');
     this.handle = library.handles.create(library.type, this);
-    connection.onClose((reason) => this.lost(reason));
-    connection.onEvent((message) => this.arrived(message));
+    connection.onClose((reason) => this.#lost(reason));
+    connection.onEvent((message) => this.#arrived(message));
   }
 
   /**
@@ -192,7 +198,7 @@ export abstract class AisHandle<C extends object> {
    */
   selectionObjectGet(): SelectionObject {
     this.check();
-    return this.pending;
+    return this.#pending;
   }
 
   /**
@@ -201,7 +207,7 @@ export abstract class AisHandle<C extends object> {
    */
   async dispatch(flags: DispatchFlags): Promise<void> {
     this.check();
-    await this.pending.dispatch(flags);
+    await this.#pending.dispatch(flags);
   }
 
   /**
@@ -210,28 +216,28 @@ export abstract class AisHandle<C extends object> {
    */
   async finalize(): Promise<void> {
     this.check();
-    this.state = 'finalized';
+    this.#state = 'finalized';
     this.handles.destroy(this.handle);
-    this.end(badHandle('library handle'));
-    this.pending.end();
+    this.#end(badHandle('library handle'));
+    this.#pending.end();
     // An asynchronous call has reported its request as accepted, also if that is still queued here.
-    const sent = this.connection.sent?.();
+    const sent = this.#connection.sent?.();
     if (sent !== undefined) await sent.catch(() => undefined);
-    this.connection.close();
+    this.#connection.close();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.state !== 'finalized') await this.finalize();
+    if (this.#state !== 'finalized') await this.finalize();
   }
 
   /** @internal */
   get [IS_LOST](): boolean {
-    return this.state === 'lost';
+    return this.#state === 'lost';
   }
 
   /** Throws ERR_BAD_HANDLE if the handle is finalized. */
   protected check(): void {
-    if (this.state === 'finalized') throw badHandle('library handle');
+    if (this.#state === 'finalized') throw badHandle('library handle');
   }
 
   /** The callback of this name. Throws ERR_INIT if it was not given to `initialize`. */
@@ -245,7 +251,7 @@ export abstract class AisHandle<C extends object> {
 
   /** Queues a callback for the next `dispatch`. */
   protected queue(run: () => void, options?: QueueOptions): void {
-    this.pending.add(run, options);
+    this.#pending.add(run, options);
   }
 
   /**
@@ -253,8 +259,8 @@ export abstract class AisHandle<C extends object> {
    * ERR_LIBRARY if the service is gone, ERR_TRY_AGAIN if the send queue is full.
    */
   protected start<Q, R>(operation: Operation<Q, R>, request: Q, done: (outcome: Outcome<R>) => void): void {
-    this.ask(operation, request, (error, body) => {
-      if (this.state !== 'finalized') done(outcomeOf(operation, error, body));
+    this.#ask(operation, request, (error, body) => {
+      if (this.#state !== 'finalized') done(outcomeOf(operation, error, body));
     });
   }
 
@@ -271,12 +277,12 @@ export abstract class AisHandle<C extends object> {
     const deadline = limitMs === Infinity ? limitMs : this.clock.now() + limitMs;
     for (;;) {
       try {
-        return await this.attempt(operation, request, deadline, options);
+        return await this.#attempt(operation, request, deadline, options);
       } catch (error) {
         if (!(error instanceof SendQueueFull)) throw withCallerStack(error);
       }
       try {
-        await this.within(deadline, this.connection.writable());
+        await this.#within(deadline, this.#connection.writable());
       } catch (error) {
         throw withCallerStack(error);
       }
@@ -301,9 +307,9 @@ export abstract class AisHandle<C extends object> {
 
   /** Sends a request that has no reply. Returns false if it cannot be sent now. */
   protected sendUnanswered<Q>(operation: Operation<Q, unknown>, request: Q): boolean {
-    if (this.state !== 'open') return false;
+    if (this.#state !== 'open') return false;
     try {
-      this.#send(this.requests.encode(operation, 0, request));
+      this.#send(this.#requests.encode(operation, 0, request));
       return true;
     } catch {
       return false;
@@ -312,13 +318,13 @@ export abstract class AisHandle<C extends object> {
 
   /** @internal Handles the events that have arrived, without waiting for the event loop. */
   protected pollConnection(): void {
-    this.connection.pollEvents?.();
+    this.#connection.pollEvents?.();
   }
 
   /** @internal Ends the handle as if the daemon had exited. */
   protected abandonConnection(reason: Error): void {
-    this.lost(reason);
-    this.connection.close();
+    this.#lost(reason);
+    this.#connection.close();
   }
 
   /** @internal The handle was finalized, or has lost its service. Its calls and objects have ended. */
@@ -326,31 +332,31 @@ export abstract class AisHandle<C extends object> {
 
   /** Registers the handler for a type of notice; `take` must not block. A malformed notice closes the connection. */
   protected onNotice<B>(what: Notice<B>, take: (body: B) => void): void {
-    this.notices.set(what.id, (body) => take(viewed(what.body, body)));
+    this.#notices.set(what.id, (body) => take(viewed(what.body, body)));
   }
 
   /** Creates a handle for an object opened through this handle. `finalize` calls `ended` and then destroys it. */
   protected open<T extends object>(type: HandleType<T>, object: T, ended: () => void = () => undefined): bigint {
     const handle = this.handles.create(type, object);
-    this.objects.set(handle, ended);
+    this.#objects.set(handle, ended);
     return handle;
   }
 
   /** Destroys the handle of a closed object. */
   protected closed(handle: bigint): void {
-    this.objects.delete(handle);
+    this.#objects.delete(handle);
     this.handles.destroy(handle);
   }
 
   /** Rejects with ERR_TIMEOUT at `deadline`, on this handle's clock. */
-  private within<T>(deadline: number, work: Promise<T>): Promise<T> {
+  #within<T>(deadline: number, work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const timer = this.deadline(deadline, () => reject(timedOut()));
+      const timer = this.#deadline(deadline, () => reject(timedOut()));
       work.then(resolve, (thrown: unknown) => reject(saErrorOf(thrown))).finally(() => timer?.stop());
     });
   }
 
-  private attempt<Q, R>(
+  #attempt<Q, R>(
     operation: Operation<Q, R>,
     request: Q,
     deadline: number,
@@ -358,94 +364,94 @@ export abstract class AisHandle<C extends object> {
   ): Promise<R> {
     return new Promise((resolve, reject) => {
       let over = false;
-      this.ask(operation, request, (error, body) => {
+      this.#ask(operation, request, (error, body) => {
         timer?.stop();
         const outcome = outcomeOf(operation, error, body);
         if (over) {
-          if (outcome.error === undefined && this.state === 'open') late?.(outcome.reply);
+          if (outcome.error === undefined && this.#state === 'open') late?.(outcome.reply);
         } else if (outcome.error === undefined) {
           arrived?.(outcome.reply);
           resolve(outcome.reply);
         } else reject(outcome.error);
       });
-      const timer = this.deadline(deadline, () => {
+      const timer = this.#deadline(deadline, () => {
         over = true;
         reject(timedOut());
       });
     });
   }
 
-  private deadline(deadline: number, passed: () => void): Timer | undefined {
+  #deadline(deadline: number, passed: () => void): Timer | undefined {
     if (deadline === Infinity) return undefined;
     const timer = this.clock.timer(passed);
     timer.start(deadline - this.clock.now());
     return timer;
   }
 
-  private ask<Q>(operation: Operation<Q, unknown>, request: Q, done: Done): void {
+  #ask<Q>(operation: Operation<Q, unknown>, request: Q, done: Done): void {
     this.check();
-    const call = (this.lastCall = nextNumber(this.lastCall, this.calls, CALLS));
-    const message = this.requests.encode(operation, call, request);
+    const call = (this[LAST_CALL] = nextNumber(this[LAST_CALL], this.#calls, CALLS));
+    const message = this.#requests.encode(operation, call, request);
     try {
       this.#send(message);
     } catch (thrown) {
       const error = saErrorOf(thrown);
       throw error.spec === 'SA_AIS_ERR_TRY_AGAIN' ? new SendQueueFull() : error;
     }
-    this.calls.set(call, done);
+    this.#calls.set(call, done);
   }
 
   #send(message: Uint8Array): void {
     const batch = message.length > MAX_BATCHED_BYTES ? undefined : this.#batches?.of([message], message.length);
-    if (batch === undefined || this.connection.sendEntry?.(batch) !== true) this.connection.send(message);
+    if (batch === undefined || this.#connection.sendEntry?.(batch) !== true) this.#connection.send(message);
   }
 
   /** Returns false when the handle takes no more events. */
   readonly #takeEvent = (message: Uint8Array, at: number, end: number): boolean => {
     const event = this.#events.read(message, at, end);
-    if (event?.kind === 'notice') this.notices.get(event.id)?.(event.body);
+    if (event?.kind === 'notice') this.#notices.get(event.id)?.(event.body);
     else if (event !== undefined) {
-      const done = this.calls.get(event.call);
-      this.calls.delete(event.call);
+      const done = this.#calls.get(event.call);
+      this.#calls.delete(event.call);
       const failed = event.error !== CsErrorCode.OK;
       done?.(failed ? new SaError(event.error, adviceOf(event.error, event.body)) : undefined, event.body);
     }
-    return this.state === 'open';
+    return this.#state === 'open';
   };
 
-  private arrived(message: Uint8Array): void {
-    if (this.state === 'finalized') return;
+  #arrived(message: Uint8Array): void {
+    if (this.#state === 'finalized') return;
     try {
       if (!isBatch(message)) return void this.#takeEvent(message, 0, message.length);
       this.#batches ??= new BatchWriter(REQUEST_HEADER_BYTES);
       forEachEvent(message, this.#takeEvent);
     } catch (thrown) {
       if ((thrown as Error).name !== 'MalformedMessage') throw thrown;
-      this.connection.close();
-      this.lost(new Error(`the service sent a malformed message (${(thrown as Error).message})`));
+      this.#connection.close();
+      this.#lost(new Error(`the service sent a malformed message (${(thrown as Error).message})`));
     }
   }
 
-  private lost(reason: Error | undefined): void {
-    if (this.state !== 'open') return;
-    this.state = 'lost';
+  #lost(reason: Error | undefined): void {
+    if (this.#state !== 'open') return;
+    this.#state = 'lost';
     const cause = reason && (sessionTextOf(reason) ?? saErrorOf(reason).advice);
     const why = cause?.replace(/\.$/, '') ?? 'it was closed';
     const error = new SaError('ERR_LIBRARY', `the service is gone: ${why}. Finalize this handle and initialize again`);
-    this.end(error);
-    this.pending.end(error);
+    this.#end(error);
+    this.#pending.end(error);
   }
 
   /** Fails all outstanding calls and closes all objects. */
-  private end(error: SaError): void {
-    const calls = [...this.calls.values()];
-    this.calls.clear();
+  #end(error: SaError): void {
+    const calls = [...this.#calls.values()];
+    this.#calls.clear();
     for (const done of calls) done(error, nothing);
-    for (const [handle, ended] of this.objects) {
+    for (const [handle, ended] of this.#objects) {
       ended();
       this.handles.destroy(handle);
     }
-    this.objects.clear();
+    this.#objects.clear();
     this.handleEnded?.(error);
   }
 }

@@ -71,41 +71,41 @@ interface Forwarded {
  * reports lost clients. The service's features are its parts.
  */
 export class SessionEngine extends DurableEngine<SessionState> {
-  private readonly parts = new Parts();
+  readonly #parts = new Parts();
   readonly #turns = this[DURABLE]!.turns;
-  private readonly ends = new ClientEnds(
-    this.parts,
+  readonly #ends = new ClientEnds(
+    this.#parts,
     this.log,
     (owner) => this.state.sessions.byOwner.get(owner),
     this.#turns,
     () => this[DURABLE]!.readRoom,
   );
-  private readonly table = new SessionTable(this.listener());
-  private readonly pieces = new BroadcastPieces();
+  readonly #table = new SessionTable(this.#listener());
+  readonly #pieces = new BroadcastPieces();
   /** Changes wait here for the log and not in the client's connection, where they would delay its queries. */
-  private forwarded: Forwarded[] = [];
-  private isWaitingForRoom = false;
-  readonly #calls = new LoggedCalls(this[DURABLE]!, this.parts, this.nodeId);
+  #forwarded: Forwarded[] = [];
+  #isWaitingForRoom = false;
+  readonly #calls = new LoggedCalls(this[DURABLE]!, this.#parts, this.nodeId);
   readonly #admission: Admission<SessionState>;
   /** For the connections with a grant. */
   readonly #granted = new WeakMap<ClientEnd, GrantedSession>();
-  readonly #broadcasts = new BroadcastDelivery(this.parts, this.ends, this.#turns, () =>
+  readonly #broadcasts = new BroadcastDelivery(this.#parts, this.#ends, this.#turns, () =>
     this[DURABLE]!.replica.causal?.beginMessage(),
   );
   #expectsServices: string | undefined;
   readonly #observer: ReplicaObserver | undefined;
   /** @internal */
   readonly [SESSIONS] = {
-    ends: this.ends,
-    table: this.table,
-    parts: this.parts,
-    sendState: (end: ClientEnd, resend: boolean): void => this.sendState(end, resend),
-    sendForwarded: (): void => this.sendForwarded(),
+    ends: this.#ends,
+    table: this.#table,
+    parts: this.#parts,
+    sendState: (end: ClientEnd, resend: boolean): void => this.#sendState(end, resend),
+    sendForwarded: (): void => this.#sendForwarded(),
     /** See `NodeState.expectsServices`. */
     expectServices: (reason: string | undefined): void => {
       if (reason === this.#expectsServices) return;
       this.#expectsServices = reason;
-      this.ends.batched(() => this.ends.byOwner.forEach((end) => this.sendState(end)));
+      this.#ends.batched(() => this.#ends.byOwner.forEach((end) => this.#sendState(end)));
     },
     delegate: undefined as Delegate | undefined,
   };
@@ -113,50 +113,50 @@ export class SessionEngine extends DurableEngine<SessionState> {
   constructor(context: PluginContext, identity: Omit<EngineIdentity, 'durable'>, factories: readonly PartFactory[]) {
     super(context, identity, emptyState([]));
     this.#observer = context.replicaObserver as ReplicaObserver | undefined;
-    factories.forEach((create, at) => this.parts.add(create(this.hostOf(context, at) as PartHost<never>)));
+    factories.forEach((create, at) => this.#parts.add(create(this.#hostOf(context, at) as PartHost<never>)));
     this.state = this.stage();
     const mode = this[DURABLE]!;
-    mode.operations.own.calls = this.parts.logged;
+    mode.operations.own.calls = this.#parts.logged;
     mode.sessions = { digestRecords: () => this.comparedRecords(this.state) };
     mode.reorder = () => this.#reorder();
-    this.#admission = new Admission(mode.replica, this.parts, () => this.state.sessions, this.#calls);
-    this.serveClients();
-    this.serveRing();
+    this.#admission = new Admission(mode.replica, this.#parts, () => this.state.sessions, this.#calls);
+    this.#serveClients();
+    this.#serveRing();
   }
 
   /** The part of this class, for other services of the node. */
   part<P>(type: abstract new (...args: never[]) => P): P {
-    const found = this.parts.all.find((part) => part instanceof type);
+    const found = this.#parts.all.find((part) => part instanceof type);
     if (found === undefined) throw new Error(`service ${this.name} has no part ${type.name}`);
     return found as P;
   }
 
   /** Passes the new configuration on to the parts, in order with the broadcasts. */
   configurationChanged(configuration: Configuration): void {
-    this.#broadcasts.afterDelivery(() => this.each((part) => part.configurationChanged?.(configuration)));
+    this.#broadcasts.afterDelivery(() => this.#each((part) => part.configurationChanged?.(configuration)));
   }
 
   /** Tells the parts that this node has left its ring. */
   ringLeft(survivors: readonly number[]): void {
-    this.each((part) => part.ringLeft?.(survivors));
+    this.#each((part) => part.ringLeft?.(survivors));
   }
 
   override stop(): void {
     this.#broadcasts.finish();
-    this.each((part) => part.stop?.());
+    this.#each((part) => part.stop?.());
     super.stop();
   }
 
   /** Stops the parts after a failure of the engine. */
   isolated(): void {
-    this.each((part) => part.stop?.());
+    this.#each((part) => part.stop?.());
   }
 
   /** The sessions and each part's dump, with at most `maxEntries` in each list. */
   dump(maxEntries = Infinity): unknown {
     const { counters, sessions } = this.state;
     const shown = [...sessions.byId.values()].slice(0, maxEntries);
-    const parts = this.parts.all.filter((part) => part.dump !== undefined);
+    const parts = this.#parts.all.filter((part) => part.dump !== undefined);
     return {
       revision: counters.revision,
       sessions: shown.map(({ id, node, satellite, pid, program, isAttached, ended }) => ({
@@ -171,24 +171,24 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   protected stage(): SessionState {
-    return this.parts.stage();
+    return this.#parts.stage();
   }
 
   protected snapshot(state: SessionState): Iterable<Uint8Array> {
-    return this.parts.snapshot(state);
+    return this.#parts.snapshot(state);
   }
 
   /** @internal */
   protected override comparedRecords(state: SessionState): Iterable<Uint8Array> {
-    return this.parts.snapshot(state, 0, true);
+    return this.#parts.snapshot(state, 0, true);
   }
 
   protected load(stage: SessionState, record: Uint8Array): void {
-    this.parts.load(stage, record);
+    this.#parts.load(stage, record);
   }
 
   protected override stableSnapshot(state: SessionState): Iterable<Uint8Array> {
-    return this.parts.snapshot(state, this[DURABLE]!.replica.storage.spareBytes);
+    return this.#parts.snapshot(state, this[DURABLE]!.replica.storage.spareBytes);
   }
 
   /** One entry of the log holds many changes, so the revision has to follow a jump of the index by itself. */
@@ -196,37 +196,37 @@ export class SessionEngine extends DurableEngine<SessionState> {
     const { counters } = this.state;
     const before = counters.revision;
     counters.revision = Math.max(before, minRevision);
-    if (counters.revision > before) this.each((part) => part.revisionsSkipped?.(before));
+    if (counters.revision > before) this.#each((part) => part.revisionsSkipped?.(before));
   }
 
   /** The clients have missed the results and notices of the changes in the snapshot. */
   protected override stateReplaced(): void {
-    this.ends.batched(() => {
-      for (const end of this.ends.byOwner.values()) this.sendState(end, false, false);
-      this.each((part) => part.replaced?.());
-      for (const end of this.ends.byOwner.values()) this.sendState(end);
+    this.#ends.batched(() => {
+      for (const end of this.#ends.byOwner.values()) this.#sendState(end, false, false);
+      this.#each((part) => part.replaced?.());
+      for (const end of this.#ends.byOwner.values()) this.#sendState(end);
     });
   }
 
   protected override availabilityChanged(): void {
-    const wasPaused = this.ends.isPaused;
-    this.ends.isPaused = this[DURABLE]!.replica.divergenceText !== undefined;
-    this.ends.batched(() => {
-      for (const end of this.ends.byOwner.values()) this.sendState(end);
-      this.each((part) => part.statusChanged?.());
-      if (wasPaused) for (const end of this.ends.byOwner.values()) this.ends.answer(end);
+    const wasPaused = this.#ends.isPaused;
+    this.#ends.isPaused = this[DURABLE]!.replica.divergenceText !== undefined;
+    this.#ends.batched(() => {
+      for (const end of this.#ends.byOwner.values()) this.#sendState(end);
+      this.#each((part) => part.statusChanged?.());
+      if (wasPaused) for (const end of this.#ends.byOwner.values()) this.#ends.answer(end);
     });
-    this.sendForwarded();
+    this.#sendForwarded();
   }
 
   protected ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
-    this.#inOrder(this.table.ownersGone(isGone, outOfReach));
+    this.#inOrder(this.#table.ownersGone(isGone, outOfReach));
   }
 
   protected override expired(key: string): void {
     const colon = key.indexOf(':');
-    if (key.startsWith(SESSION_TIMER)) this.#inOrder(this.table.expired(key.slice(colon + 1)));
-    else this.each((part) => part.id === Number(key.slice(0, colon)) && part.expired?.(key.slice(colon + 1)));
+    if (key.startsWith(SESSION_TIMER)) this.#inOrder(this.#table.expired(key.slice(colon + 1)));
+    else this.#each((part) => part.id === Number(key.slice(0, colon)) && part.expired?.(key.slice(colon + 1)));
   }
 
   protected override allow(_client: Client, operation: number): void {
@@ -234,22 +234,22 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   protected override clientGone(owner: OwnerId): void {
-    const end = this.ends.byOwner.get(owner);
+    const end = this.#ends.byOwner.get(owner);
     if (end === undefined) return;
-    this.ends.byOwner.delete(owner);
+    this.#ends.byOwner.delete(owner);
     end.close();
-    this.each((part) => part.connectionClosed?.(end));
+    this.#each((part) => part.connectionClosed?.(end));
     if (end.hasAttached && end.client.dropped !== true) this.command(Ordered.exited, { owner });
   }
 
-  private serveClients(): void {
-    const { ends } = this;
+  #serveClients(): void {
+    const ends = this.#ends;
     const serve = <Q>(operation: Operation<Q, Nothing>, handle: (request: Q, end: ClientEnd) => void): void =>
       this.serveLocal(operation, (request, { owner }) => {
         ends.batched(() => handle(request, ends.of(owner, this.clientOf(owner)!)));
         return LATER;
       });
-    serve(Requests.hello, (_request, end) => this.sendState(end));
+    serve(Requests.hello, (_request, end) => this.#sendState(end));
     serve(Requests.attach, (request, end) => {
       checkAttach(request);
       if (end.client.grant !== undefined) {
@@ -263,23 +263,23 @@ export class SessionEngine extends DurableEngine<SessionState> {
       end.hasAttached = true;
       this.#admission.onAttach(end, request.sent);
       const satellite = end.satellite || (request.satellite === 0 ? 0 : this.nodeId);
-      this.forward(end, Ordered.attach, { ...request, pid: end.pid, satellite });
+      this.#forward(end, Ordered.attach, { ...request, pid: end.pid, satellite });
     });
     // A malformed batch is refused here, so that it never reaches the ring.
     serve(Requests.changes, (encoded, end) => {
       const batch = ChangeBatch.view(encoded);
       if (end.client.grant !== undefined) return this.#forwardGranted(end, encoded, batch);
-      this.parts.rights?.logAdministrative(end, batch.calls);
-      this.forward(end, Ordered.changes, encoded, batch);
+      this.#parts.rights?.logAdministrative(end, batch.calls);
+      this.#forward(end, Ordered.changes, encoded, batch);
     });
     serve(Requests.fragment, (bytes, end) => end.addFragment(bytes));
     serve(Requests.broadcast, (last, end) => {
       const whole = end.whole(last);
       const all = CallBatch.view(whole).calls;
-      const calls = all.filter((call) => !this.parts.denies(call, end) && !this.parts.diverts(call, end));
+      const calls = all.filter((call) => !this.#parts.denies(call, end) && !this.#parts.diverts(call, end));
       const batch = calls.length === all.length ? whole : CallBatch.encode({ calls });
       ends.charge(end, batch.length);
-      for (const piece of this.pieces.split(end.owner, batch)) this.command(Ordered.broadcast, piece);
+      for (const piece of this.#pieces.split(end.owner, batch)) this.command(Ordered.broadcast, piece);
       end.lastBroadcast = this[DURABLE]!.multicasts;
     });
     serve(Requests.read, (last, end) => {
@@ -295,8 +295,8 @@ export class SessionEngine extends DurableEngine<SessionState> {
     });
   }
 
-  private serveRing(): void {
-    const { table } = this;
+  #serveRing(): void {
+    const table = this.#table;
     const serve = <Q>(operation: Operation<Q, Nothing>, apply: (request: Q, context: OrderedContext) => Steps): void =>
       this.serve(operation, (request, context) => {
         this.#inOrder(apply(request, context));
@@ -307,7 +307,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
     serve(Ordered.exited, ({ owner }) => table.exited(owner));
     serve(Ordered.command, (command, context) => this.#applyCommand(command, context));
     this.serveVolatile(Ordered.broadcast, (piece, _to, sender) => {
-      const batch = this.pieces.join(piece, sender);
+      const batch = this.#pieces.join(piece, sender);
       if (batch !== undefined) this.#broadcasts.add(batch, piece.owner);
       return LATER;
     });
@@ -315,7 +315,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
 
   *#applyCommand({ operation, body }: Command, context: OrderedContext): Steps {
     this.#calls.command(operation, body, context);
-    yield* this.parts.rest() ?? [];
+    yield* this.#parts.rest() ?? [];
   }
 
   /** Sessions that were detached in another order have other stamps, and have shifted those of the parts' timers. */
@@ -328,16 +328,16 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   #inOrder(steps: Steps): void {
-    this.#turns.inOrder(this.ends.batchedSteps(steps));
+    this.#turns.inOrder(this.#ends.batchedSteps(steps));
   }
 
   #notifyOwner<B>(owner: OwnerId, what: Notice<B>, body: B): void {
     this.#observer?.output(owner, `notice ${what.id}`, what.body, body);
-    this.ends.byOwner.get(owner)?.notify(what, body);
+    this.#ends.byOwner.get(owner)?.notify(what, body);
   }
 
   #grantedOf(end: ClientEnd): GrantedSession {
-    if (!this.#granted.has(end)) this.#granted.set(end, new GrantedSession(end, this.parts.rights));
+    if (!this.#granted.has(end)) this.#granted.set(end, new GrantedSession(end, this.#parts.rights));
     return this.#granted.get(end)!;
   }
 
@@ -346,31 +346,31 @@ export class SessionEngine extends DurableEngine<SessionState> {
     const session = this.state.sessions.byOwner.get(end.owner);
     if (session?.attachment !== attachment) return end.notify(Notices.detached, { attachment });
     const calls = this.#grantedOf(end).check(batch, session);
-    if (calls === undefined) return this.sendState(end, true);
+    if (calls === undefined) return this.#sendState(end, true);
     const checked = calls === batch.calls ? batch : { ...batch, calls: [...calls] };
-    this.forward(end, Ordered.changes, checked === batch ? encoded : ChangeBatch.encode(checked), checked);
+    this.#forward(end, Ordered.changes, checked === batch ? encoded : ChangeBatch.encode(checked), checked);
   }
 
-  private forward<Q>(end: ClientEnd, operation: Operation<Q, unknown>, request: Q, batch?: ChangeBatch): void {
+  #forward<Q>(end: ClientEnd, operation: Operation<Q, unknown>, request: Q, batch?: ChangeBatch): void {
     const bytes = REQUEST_BYTES + (batch === undefined ? 0 : (request as Uint8Array).length);
-    this.forwarded.push({ end, operation, request, bytes, batch, after: end.lastBroadcast });
-    this.ends.charge(end, bytes);
-    this.sendForwarded();
+    this.#forwarded.push({ end, operation, request, bytes, batch, after: end.lastBroadcast });
+    this.#ends.charge(end, bytes);
+    this.#sendForwarded();
   }
 
-  private sendForwarded(): void {
-    const waiting = this.forwarded.findIndex((one) => !this.submit(one));
-    this.forwarded = waiting < 0 ? [] : this.forwarded.slice(waiting);
-    if (waiting < 0 || this.isWaitingForRoom) return;
-    this.isWaitingForRoom = true;
+  #sendForwarded(): void {
+    const waiting = this.#forwarded.findIndex((one) => !this.#submit(one));
+    this.#forwarded = waiting < 0 ? [] : this.#forwarded.slice(waiting);
+    if (waiting < 0 || this.#isWaitingForRoom) return;
+    this.#isWaitingForRoom = true;
     this.ring.whenRoom(() => {
-      this.isWaitingForRoom = false;
-      this.sendForwarded();
+      this.#isWaitingForRoom = false;
+      this.#sendForwarded();
     });
   }
 
   /** Returns false if the request has to wait. A client whose node is unavailable knows that, and sends it again later. */
-  private submit({ end, operation, request, bytes, batch, after }: Forwarded): boolean {
+  #submit({ end, operation, request, bytes, batch, after }: Forwarded): boolean {
     const { owner } = end;
     if (end.isOpen && this.mayServe) {
       if (!this.canCommit) this.refuse({ owner, call: FORWARDED }, 'ERR_NO_SPACE', DISKS_FAIL);
@@ -386,11 +386,11 @@ export class SessionEngine extends DurableEngine<SessionState> {
         }
       }
     }
-    this.ends.charge(end, -bytes);
+    this.#ends.charge(end, -bytes);
     return true;
   }
 
-  private sendState(end: ClientEnd, resend = false, available = this.mayServe): void {
+  #sendState(end: ClientEnd, resend = false, available = this.mayServe): void {
     const { state, text, reason } = this.availability;
     const obstacle = available ? this[SESSIONS].delegate?.obstacle : undefined;
     const cluster = this[DURABLE]!.replica.identity;
@@ -408,43 +408,43 @@ export class SessionEngine extends DurableEngine<SessionState> {
     });
   }
 
-  private each(call: (part: Partial<Part<unknown>>) => unknown): void {
-    this.ends.batched(() => this.parts.all.forEach((part) => synchronous(call(part), 'a hook of a part')));
+  #each(call: (part: Partial<Part<unknown>>) => unknown): void {
+    this.#ends.batched(() => this.#parts.all.forEach((part) => synchronous(call(part), 'a hook of a part')));
   }
 
-  private startTimer(key: string, delayMs: number): void {
+  #startTimer(key: string, delayMs: number): void {
     this.expiries.start(key, delayMs, ++this.state.counters.timers);
   }
 
-  private listener(): SessionListener {
+  #listener(): SessionListener {
     return {
       sessions: () => this.state.sessions,
       apply: (operation, body, context) => this.#calls.change(operation, body, context),
-      attached: (session) => this.each((part) => part.attached?.(session)),
-      detached: (session, cause) => this.each((part) => part.detached?.(session, cause)),
-      ended: (session) => this.each((part) => part.sessionEnded?.(session)),
-      rest: () => this.parts.rest(),
-      startTimer: (session, delayMs) => this.startTimer(SESSION_TIMER + session, delayMs),
+      attached: (session) => this.#each((part) => part.attached?.(session)),
+      detached: (session, cause) => this.#each((part) => part.detached?.(session, cause)),
+      ended: (session) => this.#each((part) => part.sessionEnded?.(session)),
+      rest: () => this.#parts.rest(),
+      startTimer: (session, delayMs) => this.#startTimer(SESSION_TIMER + session, delayMs),
       stopTimer: (session) => this.expiries.stop(SESSION_TIMER + session),
       result: (owner, number, result) => {
         this.#observer?.output(owner, 'the result', Result, result);
-        const end = this.ends.byOwner.get(owner);
+        const end = this.#ends.byOwner.get(owner);
         if (end === undefined || result.error === '') return end?.changeResult(number, result);
         const shown = explainedDenial(explained(result), number, this.#granted.get(end));
         end.changeResult(number, this.#calls.explained(shown));
       },
       notify: (owner, what, body) => this.#notifyOwner(owner, what, body),
       resend: (owner) => {
-        const end = this.ends.byOwner.get(owner);
-        if (end !== undefined) this.sendState(end, true);
+        const end = this.#ends.byOwner.get(owner);
+        if (end !== undefined) this.#sendState(end, true);
       },
     };
   }
 
-  private hostOf(context: PluginContext, at: number): PartHost<unknown> {
+  #hostOf(context: PluginContext, at: number): PartHost<unknown> {
     // eslint-disable-next-line @typescript-eslint/no-this-alias -- the getters have to see the engine's present state
     const engine = this;
-    const { parts } = this;
+    const parts = this.#parts;
     const timer = (key: string): string => `${parts.all[at]!.id}:${key}`;
     return {
       context,
@@ -497,7 +497,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
         const session = this.state.sessions.byId.get(id);
         return session?.ended === false ? session : undefined;
       },
-      startTimer: (key, delayMs) => this.startTimer(timer(key), delayMs),
+      startTimer: (key, delayMs) => this.#startTimer(timer(key), delayMs),
       stopTimer: (key) => this.expiries.stop(timer(key)),
       timerRemaining: (key) => this.expiries.remaining(timer(key)),
     };

@@ -47,13 +47,19 @@ export class CellsEngine extends ReplicatedEngine<Cells> {
   declare state: Cells;
   /** As the Checkpoint Service does, it attributes changes to the configuration in which they were delivered. */
   private configuration = '';
+  private readonly run: number;
 
   constructor(
     context: PluginContext,
     private readonly observer: CellsObserver,
     readonly defersMessages: boolean,
   ) {
-    super(context, { ...SERVICE, requireQuorum: false, safe: false }, emptyCells());
+    // The base class keeps its run to itself, and draws it first.
+    const draws: number[] = [];
+    const entropy = { below: (limit: number) => draws[draws.push(context.entropy.below(limit)) - 1]! };
+    const watched = Object.create(context, { entropy: { value: entropy } }) as PluginContext;
+    super(watched, { ...SERVICE, requireQuorum: false, safe: false }, emptyCells());
+    this.run = 1 + draws[0]!;
     this.serveInSteps(change, (request, { sequence }) => this.change(request, sequence));
     this.serve(malformed, () => {
       throw new MalformedMessage('on purpose');
@@ -64,7 +70,7 @@ export class CellsEngine extends ReplicatedEngine<Cells> {
   /** A change of the node itself, as the ring carries it. */
   changeMessage(request: Change): Uint8Array {
     const header = Buffer.alloc(OPERATION_BYTES);
-    header.writeUInt32LE(this['run'], OperationField.RUN);
+    header.writeUInt32LE(this.run, OperationField.RUN);
     return Buffer.concat([header, change.request.encode(request)]);
   }
 

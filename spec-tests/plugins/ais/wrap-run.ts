@@ -1,3 +1,4 @@
+import { LAST_CALL } from '../../../core/client/ais/library.js';
 import { CLIENT_IDS } from '../../../core/host/clients/client-hub.js';
 import { B_01_01, SA_TIME_END as END } from '../../../core/sdk/index.js';
 import type { SimulatedCluster } from '../../../core/sdk/testing/cluster.js';
@@ -20,9 +21,9 @@ export function runWraps(seed: number): Promise<ServiceRunResult> {
 
 /** Returns a function that stands in for the calls that bring a handle's counters back to here, and `calls` further. */
 function lapOf(handle: object): (calls?: number) => void {
-  const { lastCall, lastNumber } = handle as { lastCall: number; lastNumber: number };
+  const { [LAST_CALL]: lastCall, lastNumber } = handle as { [LAST_CALL]: number; lastNumber: number };
   if (!Number.isInteger(lastCall + lastNumber)) throw new Error('the handle has other counters');
-  return (calls = 0) => void Object.assign(handle, { lastCall: (lastCall + calls) % 2 ** 30, lastNumber });
+  return (calls = 0) => void Object.assign(handle, { [LAST_CALL]: (lastCall + calls) % 2 ** 30, lastNumber });
 }
 
 class WrapRun extends ClusterRun {

@@ -17,7 +17,7 @@ export const mutations: readonly Mutation[] = [
     property: 'counters: a wrap',
     seed: 1,
     file: 'core/client/ais/library.ts',
-    find: 'nextNumber(this.lastCall, this.calls,',
-    replace: 'nextNumber(this.lastCall, new Set(),',
+    find: 'nextNumber(this[LAST_CALL], this.#calls,',
+    replace: 'nextNumber(this[LAST_CALL], new Set(),',
   },
 ];
