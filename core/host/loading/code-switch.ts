@@ -16,6 +16,7 @@ export interface CodeOwner {
 export interface Predecessor {
   readonly request: LoadRequest;
   readonly supersededBy: number | undefined;
+  readonly wasServing: boolean;
   readonly localRecords: readonly Uint8Array[];
 }
 
@@ -29,9 +30,11 @@ export class CodeSwitch implements PluginCode {
   /** A member of release 0.7.0 runs the service, so the members cannot agree on a code. */
   hasOldMember = false;
   hasServed = false;
+  /** The engine has served, and has not stood by since. */
+  isServing = false;
   predecessor: Predecessor | undefined;
   /** The last offer whose engine has failed. */
-  rejected: (CodeName & { readonly problem: string }) | undefined;
+  rejected: (CodeName & { readonly problem: string; readonly wasServing: boolean }) | undefined;
   /** See `CodeName`. A deployment of the code that runs already raises it. */
   revision: number;
   readonly supersededBy: number | undefined;
@@ -70,11 +73,12 @@ export class CodeSwitch implements PluginCode {
     const before = this.verdict?.refusal;
     this.verdict = verdict;
     this.hasOldMember = verdict === undefined;
+    this.isServing &&= verdict?.refusal === undefined;
     if (verdict?.refusal !== before) this.owner.refuseClients(this.name, verdict?.refusal);
   }
 
   served(): void {
-    this.hasServed = true;
+    this.hasServed = this.isServing = true;
     this.predecessor = undefined;
   }
 

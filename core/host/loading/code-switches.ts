@@ -91,12 +91,17 @@ export class CodeSwitches implements CodeOwner {
         );
       } catch (error) {
         service.bug('localSnapshot', error);
-        code.rejected = { ...codeNameOf(offer), problem: `localSnapshot of the old code: ${messageOf(error)}` };
+        code.rejected = {
+          ...codeNameOf(offer),
+          wasServing: code.isServing,
+          problem: `localSnapshot of the old code: ${messageOf(error)}`,
+        };
         return this.offer(code.name, undefined);
       }
       this.replace(service, offer, localRecords, {
         request: this.host.requestOf(code.name),
         supersededBy: code.supersededBy,
+        wasServing: code.isServing,
         localRecords,
       });
     });
@@ -109,7 +114,11 @@ export class CodeSwitches implements CodeOwner {
     this.later(code!, 0, (service) => {
       if (predecessor.request.code === undefined) code!.supersedeFiles(predecessor.supersededBy ?? 0);
       this.replace(service, predecessor.request, predecessor.localRecords);
-      this.reject(this.host.service(service.name)!, { ...code!.running, problem: failure! });
+      this.reject(this.host.service(service.name)!, {
+        ...code!.running,
+        wasServing: predecessor.wasServing,
+        problem: failure!,
+      });
     });
   }
 
@@ -132,7 +141,8 @@ export class CodeSwitches implements CodeOwner {
     const service = host.service(name);
     if (service === undefined) return this.log.log('error', `Service ${name} has no engine on this node: ${problem!}`);
     if (durability !== undefined) service.durability?.failures.inherit(durability.failures);
-    if (problem !== undefined) this.reject(service, { ...codeNameOf(request), problem });
+    if (problem !== undefined)
+      this.reject(service, { ...codeNameOf(request), wasServing: predecessor?.wasServing === true, problem });
     else {
       this.log.log('notice', `Service ${name} has switched to ${describePlugin(request.plugin)}`);
       service.code!.predecessor = predecessor;

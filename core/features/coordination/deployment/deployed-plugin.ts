@@ -102,7 +102,12 @@ export class DeployedPlugin {
     const { hosted, problem, rejection } = this;
     if (problem !== undefined) return { state: 'failed', text: problem };
     if (hosted === undefined) return { state: 'starting', text: 'it is being loaded' };
-    const { failure, code, durability, remedy = `run: chorale plugin restart ${this.name}` } = hosted;
+    const {
+      failure,
+      code,
+      durability,
+      remedy = `run "chorale plugin restart ${this.name}", deploy other code, or roll back`,
+    } = hosted;
     if (rejection !== undefined) return { state: 'failed', text: `it has failed in ${rejection}` };
     if (failure !== undefined && this.serves)
       return { state: 'failed', text: `it has failed in ${failure}; ${remedy}` };
@@ -112,12 +117,17 @@ export class DeployedPlugin {
     return { state: 'starting', text: this.serves ? 'it is getting the state' : 'a member is loading the code' };
   }
 
-  /** If the old code has been chosen again, the new one serves nowhere, and a node that starts must not load it. */
+  /**
+   * Members on which the new code has not failed switch back to the previous bundle. Without one they could not, so the old code must
+   * have been chosen again. A node that only catches up takes nothing back.
+   */
   private revert(problem: string): void {
     const { deployments, name: service } = this;
-    const { hasServed, verdict } = this.hosted!.code!;
+    const { hasServed, verdict, rejected } = this.hosted!.code!;
     const now = deployments.context.clock.now();
-    if (!hasServed || verdict?.refusal !== undefined || now - this.revertedAt < REPEAT_MS) return;
+    const servesAgain = hasServed && verdict?.refusal === undefined;
+    const mayReturn = rejected!.wasServing && this.deployment.previous !== undefined;
+    if (!(servesAgain || mayReturn) || now - this.revertedAt < REPEAT_MS) return;
     this.revertedAt = now;
     deployments.order(Operations.revert, { service, revision: this.deployment.revision, problem });
   }

@@ -2,7 +2,7 @@ import { concat } from '../../../base/bytes.js';
 import { nodeList } from '../../../base/node-list.js';
 import { SHARED_SERVICE_ID } from '../../../base/service-table.js';
 import { tagOf } from '../../../host/router.js';
-import type { DeployedBundle, BundleView } from '../../../client/protocol/deployment.js';
+import { isPlugin, type DeployedBundle, type BundleView } from '../../../client/protocol/deployment.js';
 import { jsonCodec } from '../../../client/protocol/operations.js';
 import { encodeEach } from '../../../replication/records.js';
 import { Charters, type ChartersRecord } from './charters.js';
@@ -16,6 +16,8 @@ export interface Deployment {
   readonly revision: number;
   readonly current: DeployedBundle;
   readonly previous?: DeployedBundle | undefined;
+  /** Of a plugin: it becomes the previous one again if the current one is taken back. */
+  readonly older?: DeployedBundle | undefined;
 }
 
 /** A bundle on its way to becoming the current one of its service. */
@@ -113,7 +115,9 @@ export class DeploymentState {
       const { release: current, keepsPrevious, mayFound } = proposal;
       const { name } = current.outline;
       const before = this.services.get(name);
-      this.services.set(name, { revision, current, previous: keepsPrevious ? before?.previous : before?.current });
+      const previous = keepsPrevious ? before?.previous : before?.current;
+      const older = keepsPrevious ? before?.older : before?.previous;
+      this.services.set(name, { revision, current, previous, ...(isPlugin(current) && { older }) });
       if (before === undefined && mayFound && this.charters.areInForce)
         this.charters.create(name, this.removals.has(name) ? revision : 0, id);
     }
@@ -139,7 +143,7 @@ export class DeploymentState {
     const deployment = this.services.get(name);
     if (deployment?.revision !== failed) return;
     if (deployment.previous === undefined) this.services.delete(name);
-    else this.services.set(name, { revision, current: deployment.previous });
+    else this.services.set(name, { revision, current: deployment.previous, previous: deployment.older });
     this.dropUnusedBundles();
   }
 
@@ -200,6 +204,6 @@ export function notDeployed(name: string): string {
   return `no service "${name}" is deployed: see "chorale service list"`;
 }
 
-export function bundlesOf({ current, previous }: Deployment): DeployedBundle[] {
-  return previous === undefined ? [current] : [current, previous];
+export function bundlesOf({ current, previous, older }: Deployment): DeployedBundle[] {
+  return [current, previous, older].filter((bundle) => bundle !== undefined);
 }

@@ -151,6 +151,22 @@ describe('the code of a plugin', () => {
     }
   });
 
+  it('is taken back when it fails on one of two nodes, and the rollback stays as it was', async () => {
+    run = await new LedgerRun('durable', undefined, [1, 2]).start();
+    for (const version of [1, 2]) await settled(run.cluster.deploy(1, ledger('durable', version)));
+    await add(1, 'before');
+    const [sound, broken] = [ledger('durable', 3), ledger('durable', 3, { fails: 'load' })];
+    const third = definePlugin({
+      ...sound,
+      create: (context) => (context.nodeId === 1 ? sound : broken).create!(context),
+    });
+    await assert.rejects(settled(run.cluster.deploy(1, third)), /earlier code.*node 2.*unknown format/);
+    await run.serves(2);
+    await settled(run.cluster.rollback(1, SERVICE.name));
+    await run.serves(1);
+    expect(await run.check()).to.have.length(1);
+  });
+
   it('keeps the commands of its section, because a bundle has no files', async () => {
     const at = (place: string) => ({ commands: { ledger: new URL(`file:///${place}/commands.js`) } });
     run = await new LedgerRun('memory', { ...ledger('memory', 1), ...at('opt') }).start();
