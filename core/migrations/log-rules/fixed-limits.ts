@@ -1,5 +1,5 @@
 import type { LimitRules } from '../../features/coordination/budget/budget.js';
-import { TOO_MANY_KEYS } from '../../features/coordination/protocol/idempotency.js';
+import { TOO_MANY_KEYS } from '../../features/coordination/protocol/idempotency-codes.js';
 import { ClusterError } from '../../client/protocol/cluster-error.js';
 
 /** The limits of 0.4.0 and 0.5.0: on keys with timers, on their values, and on the results of idempotency keys. */

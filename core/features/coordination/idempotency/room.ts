@@ -10,7 +10,7 @@ import {
   type Budget,
   type Growth,
 } from '../budget/budget.js';
-import { TOO_MANY_KEYS } from '../protocol/idempotency.js';
+import { TOO_MANY_KEYS } from '../protocol/idempotency-codes.js';
 import type { Layer } from '../store/layer.js';
 
 /** A grant's results may take this part of the budget whatever the others do. */

@@ -11,9 +11,6 @@ export const HASH_LENGTHS = { key: 22, grant: 11, token: 11, fingerprint: 16 } a
 /** The key of a kept result begins with this. In a defined service it is the key of a timer that no handler can name. */
 export const RESULT_PREFIX = '\0\0';
 
-export const KEY_REUSED = 'IDEMPOTENCY_KEY_REUSED';
-export const TOO_MANY_KEYS = 'TOO_MANY_IDEMPOTENCY_KEYS';
-
 export type Keyed<Q> = Q & { readonly idempotency: Idempotency };
 
 /** Changes that take effect once for each idempotency key, in whichever session they are sent. */

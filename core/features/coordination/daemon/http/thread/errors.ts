@@ -2,7 +2,7 @@ import { messageOf } from '../../../../../base/errors.js';
 import type { Reply } from '../../../../../daemon/monitoring/http/thread/replies.js';
 import { ClusterError } from '../../../../../client/protocol/cluster-error.js';
 import { HANDLER_FAILED, THROWN, type Thrown } from '../../../protocol/defined.js';
-import { KEY_REUSED, TOO_MANY_KEYS } from '../../../protocol/idempotency.js';
+import { KEY_REUSED, TOO_MANY_KEYS } from '../../../protocol/idempotency-codes.js';
 
 /** The status for each code of an error. */
 const STATUSES: Readonly<Record<string, number>> = {

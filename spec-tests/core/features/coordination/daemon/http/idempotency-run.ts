@@ -1,6 +1,6 @@
 import type { SessionClient } from '../../../../../../core/client/session/session-client.js';
 import { DefinedEngine } from '../../../../../../core/features/coordination/defined/engine.js';
-import { KEY_REUSED } from '../../../../../../core/features/coordination/protocol/idempotency.js';
+import { KEY_REUSED } from '../../../../../../core/features/coordination/protocol/idempotency-codes.js';
 import { DEFINITION } from '../../../../../../core/client/protocol/sessions.js';
 import { SimulatedCluster } from '../../../../../../core/sdk/testing/cluster.js';
 import { Random } from '../../../../../../core/sdk/testing/random.js';
