@@ -9,6 +9,8 @@ import { attempt } from '../../base/errors.js';
 const IMPORT = /(?:\bfrom|\bimport|\b(require))\s*\(?\s*['"]([^'"\s]+)['"]/g;
 /** Chorale and the libraries that come with it differ between nodes while Chorale itself is upgraded. */
 export const OWN_PACKAGES = ['chorale', 'protobufjs', 'inversify', 'reflect-metadata'];
+/** By file: the hash of a native addon when it was last read. */
+const addons = new Map<string, string>();
 
 /** The hash of a module and of all that it imports by a constant name. It does not depend on where the files are installed. */
 export async function fingerprintOf(entry: string): Promise<string> {
@@ -18,7 +20,7 @@ export async function fingerprintOf(entry: string): Promise<string> {
     // A comment may name a file that does not exist.
     const bytes = await readFile(file).catch(() => undefined);
     if (bytes === undefined) continue;
-    hash.update(`${bytes.length}\n`).update(bytes);
+    hash.update(file.endsWith('.node') ? addonHash(file, bytes) : hashOf(bytes));
     for (const { found } of importsOf(file, bytes)) files.add(found);
   }
   return hash.digest('hex');
@@ -35,4 +37,14 @@ export function* importsOf(file: string, bytes: Buffer): Generator<{ found: stri
     );
     if (found !== undefined) yield { found, packageName };
   }
+}
+
+/** A process never loads an addon again, so one that is loaded goes on running whatever its file has now. */
+function addonHash(file: string, bytes: Uint8Array): string {
+  if (!addons.has(file) || createRequire(file).cache[file] === undefined) addons.set(file, hashOf(bytes));
+  return addons.get(file)!;
+}
+
+function hashOf(bytes: Uint8Array): string {
+  return createHash('sha256').update(bytes).digest('hex');
 }

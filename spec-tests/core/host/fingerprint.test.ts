@@ -1,4 +1,5 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
@@ -6,29 +7,56 @@ import { fingerprintOf } from '../../../core/host/loading/fingerprint.js';
 
 const FILES = {
   'index.mjs': "import './rules.cjs'; import 'node:fs'; import 'protobufjs'; // from './missing.js'",
-  'rules.cjs': "require('rates');",
+  'rules.cjs': "require('rates'); require('./addon.node');",
+  'addon.node': 'machine code',
   'node_modules/rates/index.js': 'exports.rate = 1;',
   'node_modules/protobufjs/index.js': '',
   'client.mjs': '',
 };
 
 describe("the hash of a plugin's files", () => {
-  async function hashWith(changed?: keyof typeof FILES): Promise<string> {
-    const directory = mkdtempSync(join(tmpdir(), 'chorale-fingerprint-'));
+  let directory: string;
+  beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'chorale-fingerprint-'))));
+  afterEach(() => rmSync(directory, { recursive: true }));
+
+  /** Returns the entry of a new copy. */
+  function install(changed?: keyof typeof FILES): string {
+    const folder = mkdtempSync(join(directory, 'plugin-'));
     for (const [name, text] of Object.entries(FILES)) {
-      mkdirSync(dirname(join(directory, name)), { recursive: true });
-      writeFileSync(join(directory, name), name === changed ? `${text}\n` : text);
+      mkdirSync(dirname(join(folder, name)), { recursive: true });
+      writeFileSync(join(folder, name), name === changed ? `${text}\n` : text);
     }
-    return fingerprintOf(join(directory, 'index.mjs')).finally(() => rmSync(directory, { recursive: true }));
+    return join(folder, 'index.mjs');
   }
+  const hashWith = (changed?: keyof typeof FILES): Promise<string> => fingerprintOf(install(changed));
 
   it('changes with each file that the plugin imports', async () => {
-    for (const file of ['index.mjs', 'rules.cjs', 'node_modules/rates/index.js'] as const)
+    for (const file of ['index.mjs', 'rules.cjs', 'addon.node', 'node_modules/rates/index.js'] as const)
       expect(await hashWith(file), file).not.to.equal(await hashWith());
   });
 
   it("does not depend on the directory, on other files, or on Chorale's libraries", async () => {
     for (const file of ['client.mjs', 'node_modules/protobufjs/index.js'] as const)
       expect(await hashWith(file), file).to.equal(await hashWith());
+  });
+
+  it('includes the imports of an entry that is a symbolic link', async () => {
+    symlinkSync(install(), join(directory, 'link.mjs'));
+    expect(await fingerprintOf(join(directory, 'link.mjs'))).to.equal(await hashWith());
+  });
+
+  it('has the addon that is loaded, and not the file that has replaced it', async () => {
+    const entry = realpathSync(install());
+    const addon = join(dirname(entry), 'addon.node');
+    const before = await fingerprintOf(entry);
+    const { cache } = createRequire(entry);
+    cache[addon] = {} as NodeJS.Module;
+    try {
+      writeFileSync(addon, 'other machine code');
+      expect(await fingerprintOf(entry)).to.equal(before);
+    } finally {
+      Reflect.deleteProperty(cache, addon);
+    }
+    expect(await fingerprintOf(entry)).not.to.equal(before);
   });
 });
