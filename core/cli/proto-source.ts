@@ -24,6 +24,9 @@ export interface ProtoOptions {
 /** It is in packaging/proto. The parser needs no declaration of an option. */
 const OPTIONS_FILE = 'chorale.proto';
 
+/** A tag has 32 bits, of which the wire type takes three. */
+const MAX_FIELD_NUMBER = 2 ** 29 - 1;
+
 type Declaration = protobuf.Type | protobuf.Enum;
 
 /** A map becomes a repeated entry message, as on the wire. Throws a ProtoError for invalid syntax and duplicate names. */
@@ -128,8 +131,10 @@ function replaceMap(owner: protobuf.Type, map: protobuf.MapField): void {
 /** A message's fields, by number. Throws a ProtoError for one of a kind that no generator supports. */
 export function fieldsOf(type: protobuf.Type, fileName: string): protobuf.Field[] {
   const fields = type.fieldsArray.toSorted((a, b) => a.id - b.id);
-  for (const { name, required, resolvedType, type: kind } of fields) {
+  for (const { name, id, required, resolvedType, type: kind } of fields) {
     const where = `${fileName}: field ${type.name}.${name}`;
+    if (id < 1 || id > MAX_FIELD_NUMBER)
+      throw new ProtoError(`${where} has the number ${id}; give one from 1 to ${MAX_FIELD_NUMBER}`);
     if (required) throw new ProtoError(`${where} is required, which proto3 does not have; write syntax = "proto3"`);
     if (resolvedType === null && !(kind in protobuf.types.basic))
       throw new ProtoError(`${where} has the type ${kind}, which is not supported`);

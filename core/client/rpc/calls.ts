@@ -28,6 +28,8 @@ export interface CallLimits {
 }
 
 const BUSY_RETRY_MS = 20;
+/** A node gives these without running the handler, so they say nothing about an earlier attempt. */
+const NODE_REFUSALS = ['SA_AIS_ERR_NOT_SUPPORTED', 'SA_AIS_ERR_NO_SPACE'];
 const MAX_REQUEST_BYTES = MAX_CLIENT_MESSAGE_BYTES - REQUEST_HEAD_BYTES;
 const Encoded: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes };
 
@@ -132,7 +134,8 @@ export class Calls {
     if (isLost ? call.operation.isIdempotent : error.spec === 'SA_AIS_ERR_TRY_AGAIN') {
       this.#unsent.add(call);
       this.#wait();
-    } else if (isLost) call.settle(failure(call, 'UNAVAILABLE', call.obstacle));
+    } else if (isLost || (call.wasLost && NODE_REFUSALS.includes(error.spec)))
+      call.settle(failure(call, 'UNAVAILABLE', call.obstacle));
     else call.settle(new ClusterError(error.spec.slice('SA_AIS_'.length), `${call.operation.name}: ${error.advice}`));
   }
 

@@ -133,6 +133,11 @@ static void make(struct chorale_client *client, SaUint64T handle, struct attempt
     if (is_lost) client_lose(client, handle);
 }
 
+/* These arise without the handler, so they say nothing about an earlier attempt. */
+static bool is_from_node(int error) {
+    return error == CHORALE_ERR_NOT_SUPPORTED || error == CHORALE_ERR_NO_SPACE || error == CHORALE_ERR_NO_MEMORY;
+}
+
 int call_run(struct chorale_client *client, const struct chorale_rpc *rpc, const void *request, void **reply,
              SaUint64T *answered_by) {
     int64_t deadline = client_deadline(client);
@@ -141,6 +146,10 @@ int call_run(struct chorale_client *client, const struct chorale_rpc *rpc, const
     while ((error = client_session(client, deadline, answered_by)) == CHORALE_OK) {
         struct attempt attempt = {.rpc = rpc, .reply = reply};
         make(client, *answered_by, &attempt, request, deadline);
+        if (attempt.ending == ANSWERED && may_have_effect && is_from_node(attempt.error)) {
+            failure(attempt.error, "%s", attempt.cause);
+            break;
+        }
         if (attempt.ending == ANSWERED)
             return attempt.error == CHORALE_OK ? CHORALE_OK : failure(attempt.error, "%s: %s", rpc->name, attempt.cause);
         error = failure(CHORALE_UNAVAILABLE, "%s", attempt.cause);

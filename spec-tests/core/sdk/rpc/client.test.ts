@@ -62,6 +62,15 @@ describe('a generated client', () => {
     other.close();
   });
 
+  it('does not know the outcome if the node refuses the repetition of a lost call', async () => {
+    cluster.pause(1);
+    const call = client.withdrawn(a);
+    cluster.crash(1);
+    cluster.start(1);
+    await fails(call, 'OUTCOME_UNKNOWN');
+    await fails(client.withdrawn(a), 'ERR_NOT_SUPPORTED');
+  });
+
   it('does not know the outcome of a call that times out or is under way at the close', async () => {
     await fails(client.close_({}, { timeoutMs: 100 }), 'OUTCOME_UNKNOWN');
     const waiting = client.close_();

@@ -20,6 +20,8 @@ describe('a service in a .proto file', () => {
     ['a number twice', rpc(`${ORDERED} } rpc Two(A) returns (A) { ${ORDERED}`), /One and Two with the same number 1/],
     ['a stream of requests', rpc(ORDERED, '(stream A) returns (A)'), /takes a stream/],
     ['a stream with the number 0', rpc('option (chorale.local) = 0;', '(A) returns (stream A)'), /from 1 to/],
+    ['a field with the number 0', 'message B { bool b = 0; }', /B.b has the number 0; give one from 1/],
+    ['a field number of 30 bits', 'message B { bool b = 536870912; }', /to 536870911/],
     ['an unknown message', rpc(ORDERED, '(Missing) returns (A)'), /Missing/],
   ];
   for (const [what, proto, text] of refusals) {
