@@ -32,6 +32,8 @@ export interface PluginCode {
   /** The engine comes from files, but the node has run the deployment with this revision since. */
   readonly supersededBy: number | undefined;
   readonly offered: CodeName | undefined;
+  /** See `CodeStanding`. */
+  readonly left: string | undefined;
   attach(engine: SwitchingEngine): void;
   /** @param verdict undefined beside a member that announces no code */
   chosen(verdict: CodeVerdict | undefined): void;

@@ -32,6 +32,7 @@ export class CodeSwitch implements PluginCode {
   hasServed = false;
   /** The engine has served, and has not stood by since. */
   isServing = false;
+  left: string | undefined;
   predecessor: Predecessor | undefined;
   /** The last offer whose engine has failed. */
   rejected: (CodeName & { readonly problem: string; readonly wasServing: boolean }) | undefined;
@@ -79,6 +80,7 @@ export class CodeSwitch implements PluginCode {
 
   served(): void {
     this.hasServed = this.isServing = true;
+    if (this.predecessor !== undefined) this.left = codeNameOf(this.predecessor.request).id;
     this.predecessor = undefined;
   }
 

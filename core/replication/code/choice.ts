@@ -9,10 +9,11 @@ type Member = CodeStanding & { readonly node: number };
 /** The refusal of a call that has come too late for the old code. */
 export const SWITCHING = 'the nodes are switching to other code; try again';
 
-export function standingOf({ running, supersededBy, offered }: PluginCode, servedAt: number): CodeStanding {
+export function standingOf({ running, supersededBy, offered, left }: PluginCode, servedAt: number): CodeStanding {
   return {
     ...(supersededBy === undefined && { running }),
     ...(offered && { offered }),
+    ...(left && { left }),
     revision: supersededBy ?? running.revision,
     servedAt,
     isForeign: false,
@@ -107,7 +108,11 @@ function choose(members: readonly Member[]): CodeName | undefined {
   const count = ({ id }: CodeName): number =>
     voters.filter(({ running, offered }) => running?.id === id || offered?.id === id).length;
   const candidates = voters.filter(({ running }) => running !== undefined);
-  return candidates.sort((a, b) => count(b.running!) - count(a.running!) || b.servedAt - a.servedAt)[0]?.running;
+  // Members that have missed a switch must not undo it, because their code may drop a part of the new state.
+  const isLeft = ({ running }: Member): number => Number(voters.some(({ left }) => left === running!.id));
+  return candidates.sort(
+    (a, b) => isLeft(a) - isLeft(b) || count(b.running!) - count(a.running!) || b.servedAt - a.servedAt,
+  )[0]?.running;
 }
 
 function wantedBy({ offered, running }: CodeStanding): CodeName | undefined {

@@ -133,6 +133,24 @@ describe('the code of a plugin', () => {
     });
   }
 
+  it('does not return to the files that a switch has left, even if most members have them', async () => {
+    run = await new LedgerRun('memory', ledger('memory', 1), [1, 2, 3, 4, 5]).start();
+    const { cluster } = run;
+    cluster.partition([1, 2, 3], [4, 5]);
+    await cluster.formed(1, 2, 3);
+    const second = ledger('memory', 2);
+    for (const node of [1, 2, 3]) run.offer(node, second);
+    await run.serves(2, [1, 2, 3]);
+    await add(1, 'before');
+    cluster.partition([1, 2], [3, 4, 5]);
+    await cluster.formed(3, 4, 5);
+    expect(warnings(3)).to.include('does not serve on nodes 4, 5');
+    for (const node of [4, 5]) run.offer(node, second);
+    await run.serves(2, [3, 4, 5]);
+    await add(4, 'after');
+    expect((await run.check([3, 4, 5])).join(' ')).to.equal('before,2 after,2');
+  });
+
   it('has one result of the log after a power cut at any step of the switch', async () => {
     for (const step of ['offered', 'replaced', 'served'] as const) {
       run = await new LedgerRun('durable', ledger('durable', 1)).start();
