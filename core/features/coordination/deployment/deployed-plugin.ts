@@ -123,11 +123,13 @@ export class DeployedPlugin {
    */
   private revert(problem: string): void {
     const { deployments, name: service } = this;
-    const { hasServed, verdict, rejected } = this.hosted!.code!;
+    const { hasServed, verdict, rejected, running } = this.hosted!.code!;
+    const { previous, takenBack, isFinal } = this.deployment;
     const now = deployments.context.clock.now();
     const servesAgain = hasServed && verdict?.refusal === undefined;
-    const mayReturn = rejected!.wasServing && this.deployment.previous !== undefined;
-    if (!(servesAgain || mayReturn) || now - this.revertedAt < REPEAT_MS) return;
+    const mayReturn = rejected!.wasServing && previous !== undefined;
+    const isDue = takenBack === undefined ? servesAgain || mayReturn : servesAgain && running.id === takenBack.hash;
+    if (!isDue || isFinal || now - this.revertedAt < REPEAT_MS) return;
     this.revertedAt = now;
     deployments.order(Operations.revert, { service, revision: this.deployment.revision, problem });
   }

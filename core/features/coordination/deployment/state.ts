@@ -18,6 +18,10 @@ export interface Deployment {
   readonly previous?: DeployedBundle | undefined;
   /** Of a plugin: it becomes the previous one again if the current one is taken back. */
   readonly older?: DeployedBundle | undefined;
+  /** Of a plugin: the bundle that this revision has taken back. Some members may have served with it. */
+  readonly takenBack?: DeployedBundle | undefined;
+  /** This revision has restored such a bundle, and is not taken back in turn. */
+  readonly isFinal?: true;
 }
 
 /** A bundle on its way to becoming the current one of its service. */
@@ -141,9 +145,13 @@ export class DeploymentState {
   /** Takes the deployment of revision `failed` back. Without a previous one, the plugin goes on running from its files. */
   revert(name: string, failed: number, revision: number): void {
     const deployment = this.services.get(name);
-    if (deployment?.revision !== failed) return;
-    if (deployment.previous === undefined) this.services.delete(name);
-    else this.services.set(name, { revision, current: deployment.previous, previous: deployment.older });
+    if (deployment?.revision !== failed || deployment.isFinal) return;
+    const { current, previous, older, takenBack } = deployment;
+    // The earlier code need not load the records of the later one, which is then the only code for the state.
+    if (takenBack !== undefined)
+      this.services.set(name, { revision, current: takenBack, previous: current, older: previous, isFinal: true });
+    else if (previous === undefined) this.services.delete(name);
+    else this.services.set(name, { revision, current: previous, previous: older, takenBack: current });
     this.dropUnusedBundles();
   }
 
@@ -204,6 +212,6 @@ export function notDeployed(name: string): string {
   return `no service "${name}" is deployed: see "chorale service list"`;
 }
 
-export function bundlesOf({ current, previous, older }: Deployment): DeployedBundle[] {
-  return [current, previous, older].filter((bundle) => bundle !== undefined);
+export function bundlesOf({ current, previous, older, takenBack }: Deployment): DeployedBundle[] {
+  return [current, previous, older, takenBack].filter((bundle) => bundle !== undefined);
 }

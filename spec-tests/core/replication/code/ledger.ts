@@ -28,6 +28,8 @@ export interface LedgerOptions {
   readonly fails?: 'load' | 'activated';
   /** `load` refuses the records that versions below this one have written. */
   readonly oldestFormat?: number;
+  /** The same for the versions above this one. */
+  readonly newestFormat?: number;
   /** Makes a snapshot too large for the ring's synchronization. */
   readonly padding?: number;
 }
@@ -45,13 +47,13 @@ const SESSION_ADD = change(8, ADD.request, ADD.reply);
 const SESSION_LIST = read(9, LIST.request, LIST.reply);
 const entry = jsonCodec<readonly [...Entry, format: number, padding: string]>();
 
-function partOf(version: number, { fails, padding = 0, oldestFormat = 0 }: LedgerOptions) {
+function partOf(version: number, { fails, padding = 0, oldestFormat = 0, newestFormat = Infinity }: LedgerOptions) {
   return {
     stage: (): Entry[] => [],
     snapshot: (state: Entry[]) => state.map((one) => entry.encode([...one, version, ' '.repeat(padding)])),
     load: (stage: Entry[], record: Uint8Array): void => {
       const [id, by, format] = entry.decode(record);
-      if (fails === 'load' || format < oldestFormat) throw new Error('an unknown format');
+      if (fails === 'load' || format < oldestFormat || format > newestFormat) throw new Error('an unknown format');
       stage.push([id, by]);
     },
     add: (state: Entry[], id: string): number => (state.push([id, version]), version),

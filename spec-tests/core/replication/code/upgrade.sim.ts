@@ -133,6 +133,22 @@ describe('the code of a plugin', () => {
     });
   }
 
+  it('stays deployed when it fails on one node, and the earlier one cannot load its records', async () => {
+    run = await new LedgerRun('durable', undefined).start();
+    await settled(run.cluster.deploy(1, ledger('durable', 1, { newestFormat: 1 })));
+    await add(1, 'before');
+    const [sound, broken] = [ledger('durable', 2), ledger('durable', 2, { fails: 'load' })];
+    const second = definePlugin({
+      ...sound,
+      create: (context) => (context.nodeId === 2 ? broken : sound).create!(context),
+    });
+    await assert.rejects(settled(run.cluster.deploy(1, second)), /node 2/);
+    await run.cluster.run(3000);
+    await add(1, 'after');
+    await settled(run.cluster.deploy(1, ledger('durable', 3)));
+    expect(await run.check()).to.have.length(2);
+  });
+
   it('does not return to the files that a switch has left, even if most members have them', async () => {
     run = await new LedgerRun('memory', ledger('memory', 1), [1, 2, 3, 4, 5]).start();
     const { cluster } = run;
