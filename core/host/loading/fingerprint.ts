@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createRequire, isBuiltin } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { resolve } from 'import-meta-resolve';
+import type * as ImportMetaResolve from 'import-meta-resolve';
 import { attempt } from '../../base/errors.js';
 
 const IMPORT = /(?:\bfrom|\bimport|\b(require))\s*\(?\s*['"]([^'"\s]+)['"]/g;
@@ -29,6 +29,8 @@ export async function fingerprintOf(entry: string): Promise<string> {
 /** The files that a module imports by a constant name, each with the package that this name begins with. */
 export function* importsOf(file: string, bytes: Buffer): Generator<{ found: string; packageName: string | undefined }> {
   if (file.endsWith('.node') || file.endsWith('.json')) return;
+  // Loaded here, because a daemon without a user's plugin would only start more slowly.
+  const { resolve } = createRequire(import.meta.url)('import-meta-resolve') as typeof ImportMetaResolve;
   for (const [, isRequired, name = ''] of bytes.toString().matchAll(IMPORT)) {
     const packageName = /^(@[^/]+\/)?[^./#][^/]*/.exec(name)?.[0];
     if (isBuiltin(name) || OWN_PACKAGES.includes(packageName ?? '')) continue;
