@@ -62,11 +62,13 @@ export { nearest } from '../base/nearest.js';
 export { every } from '../host/contract/engine-module.js';
 export {
   ADMINISTERED,
+  CHECKPOINT_TABLE,
   CLUSTER_PORTS,
   DELAYED_CALLS,
   DEVICE_VOTES,
   LEASE_GUARD,
   LOCKED_WRITES,
+  LOCK_TABLE,
   MISSED_CHANGES,
   PROCESS_GROUPS,
   PROGRAM_USERS,

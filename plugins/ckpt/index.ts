@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 import { definePlugin, engineModule } from 'chorale/sdk/engine';
-import { DELAYED_CALLS, LOCKED_WRITES } from 'chorale/sdk/internal';
+import { CHECKPOINT_TABLE, DELAYED_CALLS, LOCKED_WRITES } from 'chorale/sdk/internal';
 import { CkptEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
 import { SERVICE } from './protocol.js';
@@ -19,6 +19,9 @@ export default definePlugin({
   sdk: 1,
   service: SERVICE,
   ringExtensions: ['safeDelivery'],
-  module: engineModule({ provides: [DELAYED_CALLS, LOCKED_WRITES], create: (context) => new CkptEngine(context) }),
+  module: engineModule({
+    provides: [DELAYED_CALLS, LOCKED_WRITES, CHECKPOINT_TABLE],
+    create: (context) => new CkptEngine(context),
+  }),
   monitoring,
 });

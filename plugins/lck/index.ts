@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 import { definePlugin, engineModule } from 'chorale/sdk/engine';
-import { DELAYED_CALLS, LOCKED_WRITES, every } from 'chorale/sdk/internal';
+import { DELAYED_CALLS, LOCKED_WRITES, LOCK_TABLE, every } from 'chorale/sdk/internal';
 import { LckEngine } from './engine.js';
 import { monitoring } from './monitoring.js';
 import { SERVICE } from './protocol.js';
@@ -20,7 +20,7 @@ export default definePlugin({
   service: SERVICE,
   module: engineModule({
     uses: { protectedServices: every(LOCKED_WRITES) },
-    provides: [DELAYED_CALLS],
+    provides: [DELAYED_CALLS, LOCK_TABLE],
     create: (context, { protectedServices }) => new LckEngine(context, protectedServices),
   }),
   losses: ({ resources }: LckEngine, next) =>

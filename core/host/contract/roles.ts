@@ -149,3 +149,10 @@ export interface DelayedCalls {
   readonly isTransferring: boolean;
 }
 export const DELAYED_CALLS = role<DelayedCalls>('DelayedCalls');
+
+/** A service whose dump fills a table of the status page, with one entry for each name. */
+export interface PageTable {
+  dump(maxEntries: number): unknown;
+}
+export const LOCK_TABLE = role<PageTable>('LockTable');
+export const CHECKPOINT_TABLE = role<PageTable>('CheckpointTable');

@@ -78,6 +78,25 @@ export class CodeSwitch implements PluginCode {
     if (verdict?.refusal !== before) this.owner.refuseClients(this.name, verdict?.refusal);
   }
 
+  /** Undefined withdraws the offer. A new offer ends the rejection of the last one. */
+  makeOffer(request: LoadRequest | undefined): void {
+    this.offer = request;
+    if (request !== undefined) this.rejected = undefined;
+  }
+
+  noteRejection(rejected: NonNullable<CodeSwitch['rejected']>): void {
+    this.rejected = rejected;
+  }
+
+  useRevision(revision: number): void {
+    this.revision = revision;
+  }
+
+  /** The predecessor is kept until this code has served, so that a failure can restore it. */
+  succeed(predecessor: Predecessor | undefined): void {
+    this.predecessor = predecessor;
+  }
+
   served(): void {
     this.hasServed = this.isServing = true;
     if (this.predecessor !== undefined) this.left = codeNameOf(this.predecessor.request).id;

@@ -50,15 +50,14 @@ export class CodeSwitches implements CodeOwner {
     const code = service.code!;
     if (request !== undefined && service.state === 'failed') return this.replace(service, request, []);
     if (request === code.offer) return;
-    code.offer = request;
-    if (request !== undefined) code.rejected = undefined;
+    code.makeOffer(request);
     service.runCallback('an offer of new code', () => code.engine!.offerChanged());
   }
 
   /** The code that runs is that of this deployment too. */
   keep(name: string, revision: number): void {
     this.offer(name, undefined);
-    this.host.service(name)!.code!.revision = revision;
+    this.host.service(name)!.code!.useRevision(revision);
   }
 
   /** No deployment has the name of this plugin, which runs from files. One may have been removed or taken back. */
@@ -66,7 +65,7 @@ export class CodeSwitches implements CodeOwner {
     const service = this.host.service(name)!;
     const code = service.code!;
     if (code.offer?.code !== undefined) this.offer(name, undefined);
-    if (code.supersededBy === undefined) return void (code.revision = 0);
+    if (code.supersededBy === undefined) return code.useRevision(0);
     code.supersedeFiles(0);
     this.replace(service, this.host.requestOf(name), []);
   }
@@ -91,11 +90,11 @@ export class CodeSwitches implements CodeOwner {
         );
       } catch (error) {
         service.bug('localSnapshot', error);
-        code.rejected = {
+        code.noteRejection({
           ...codeNameOf(offer),
           wasServing: code.isServing,
           problem: `localSnapshot of the old code: ${messageOf(error)}`,
-        };
+        });
         return this.offer(code.name, undefined);
       }
       this.replace(service, offer, localRecords, {
@@ -145,15 +144,15 @@ export class CodeSwitches implements CodeOwner {
       this.reject(service, { ...codeNameOf(request), wasServing: predecessor?.wasServing === true, problem });
     else {
       this.log.log('notice', `Service ${name} has switched to ${describePlugin(request.plugin)}`);
-      service.code!.predecessor = predecessor;
+      service.code!.succeed(predecessor);
     }
     service.runCallback('loadLocal', () => localRecords.forEach((record) => service.code!.engine!.loadLocal(record)));
   }
 
   /** The old code takes the revision of the new one, so that a node on which that has not failed cannot outvote the others. */
   private reject({ name, code }: HostedService, rejected: NonNullable<CodeSwitch['rejected']>): void {
-    code!.rejected = rejected;
-    code!.revision = Math.max(code!.revision, rejected.revision);
+    code!.noteRejection(rejected);
+    code!.useRevision(Math.max(code!.revision, rejected.revision));
     const text = `Service ${name} keeps its code, because version ${rejected.version} has failed in ${rejected.problem}`;
     this.log.log('error', text);
   }

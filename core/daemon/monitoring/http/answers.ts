@@ -1,5 +1,7 @@
 import { printedConditions } from '../../../base/conditions.js';
 import type { Logger } from '../../../base/logger.js';
+import type { ServiceIdentifier } from '../../../host/contract/container.js';
+import { CHECKPOINT_TABLE, LOCK_TABLE, type PageTable } from '../../../host/contract/roles.js';
 import type { ChoraleNode } from '../../node/node.js';
 import { waitingFeaturesOf } from '../../../client/protocol/node-versions.js';
 import { conditionsOf } from '../../../client/protocol/node-warnings.js';
@@ -81,8 +83,8 @@ function nodeSnapshot({ host }: ChoraleNode, source: NodeOverview, metrics: read
 
 function clusterSnapshot(node: ChoraleNode, overview: NodeOverview): Omit<ClusterSnapshot, 'costMs' | 'rates'> {
   const now = overview.snapshot(MAX_NAME_LOOKUPS);
-  const locks = partOf(node, 'lck');
-  const checkpoints = partOf(node, 'ckpt');
+  const locks = partOf(node, LOCK_TABLE);
+  const checkpoints = partOf(node, CHECKPOINT_TABLE);
   const snapshot = {
     overview: { ...now, clients: now.clients.slice(0, MAX_SHOWN), groups: now.groups.slice(0, MAX_SHOWN) },
     counts: { clients: now.clients.length, groups: now.groups.length },
@@ -101,8 +103,8 @@ function clusterSnapshot(node: ChoraleNode, overview: NodeOverview): Omit<Cluste
   return { ...snapshot, ...Object.fromEntries(states), sections: states.map(([service]) => service) };
 }
 
-function partOf(node: ChoraleNode, service: string): Part | undefined {
-  const state = node.host.service(service)?.dump(MAX_SHOWN + 1);
+function partOf(node: ChoraleNode, table: ServiceIdentifier<PageTable>): Part | undefined {
+  const state = node.host.provider(table)?.dump(MAX_SHOWN + 1);
   if (typeof state !== 'object' || state === null) return undefined;
   const entries = Object.entries(state);
   return { entries: Object.fromEntries(entries.slice(0, MAX_SHOWN)), more: entries.length > MAX_SHOWN };
