@@ -38,6 +38,9 @@ const SYNCHRONOUS: Readonly<Record<string, string>> = {
 /** Callbacks that get a further argument, which released implementations ignore. */
 const STILL_IMPLEMENTED = ['FaultRunOptions check?(2): WorkloadTools has to be given now'];
 
+/** Methods that return a value now, which released callers ignore. */
+const NOW_RETURNED = ['PluginHost rehearse(): void, now HostedService[]'];
+
 /** Deprecated names and members, which no page or example of 0.7.0 shows, and the types that only they have used. */
 const DELETED = new RegExp(
   [
@@ -95,7 +98,7 @@ describe('what was released', () => {
           name in now ? missing(name, shape, now[name]!).map((part) => `${name} ${part}`) : [`${name} is gone`],
         );
         const isAllowed = (change: string): boolean =>
-          STILL_IMPLEMENTED.includes(change) || DELETED.test(change) || NOW_REQUIRED.test(change);
+          [...STILL_IMPLEMENTED, ...NOW_RETURNED].includes(change) || DELETED.test(change) || NOW_REQUIRED.test(change);
         expect(lost.filter((change) => !isAllowed(change))).to.deep.equal([]);
       });
     }
