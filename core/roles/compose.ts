@@ -51,7 +51,8 @@ export interface Daemon {
 export async function createDaemonNode(options: DaemonOptions): Promise<Daemon> {
   const { config } = options;
   checkStateDirectory(config.system.stateDir);
-  const code = config.system.flightRecorder && new CodeCollector(options.logging.loggerOf('MAIN'));
+  const { flightRecorder } = config.system;
+  const code = flightRecorder && new CodeCollector(options.logging.loggerOf('MAIN'), flightRecorder.limitBytes);
   const importPlugin = code?.wrap(importContained) ?? importContained;
   const { imported, failed } = options.invocation
     ? await importAtStart(importPlugin, config)

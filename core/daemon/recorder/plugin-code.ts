@@ -38,8 +38,15 @@ export class CodeCollector {
   readonly latest = new Map<string, PluginCode>();
   /** Is told of code that differs from the last import. Before it is set, all code goes into the recording's header. */
   onChange: ((code: PluginCode) => void) | undefined;
+  private readonly maxBytes: number;
 
-  constructor(private readonly log: Logger) {}
+  /** @param limitBytes the recording's size limit. A recording whose header is cut off cannot be read, so code gets half of it. */
+  constructor(
+    private readonly log: Logger,
+    limitBytes: number,
+  ) {
+    this.maxBytes = Math.min(MAX_PACKED_BYTES, limitBytes / 2);
+  }
 
   wrap(importPlugin: PluginImporter): PluginImporter {
     return async (place, options) => {
@@ -49,7 +56,7 @@ export class CodeCollector {
       const inHeader = this.onChange
         ? 0
         : [...this.latest.values()].reduce((sum, one) => sum + (one.packed?.length ?? 0), 0);
-      const code = packed !== undefined && inHeader + packed.length <= MAX_PACKED_BYTES ? { place, packed } : { place };
+      const code = packed !== undefined && inHeader + packed.length <= this.maxBytes ? { place, packed } : { place };
       if (code.packed === undefined)
         this.log.log('warning', `plugin ${place} is too large for the flight recorder: keep its files for a replay`);
       if (this.latest.get(place)?.packed !== code.packed) this.onChange?.(code);

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -14,10 +15,10 @@ describe("a plugin's code in a recording", () => {
   afterEach(() => rmSync(directory, { recursive: true }));
 
   /** The names of the recorded files; undefined if the code is left out. */
-  async function recorded(files: Record<string, string>): Promise<string[] | undefined> {
+  async function recorded(files: Record<string, string>, limitBytes = 2 ** 26): Promise<string[] | undefined> {
     for (const [name, text] of Object.entries({ 'package.json': '{}', ...files }))
       writeFileSync(join(directory, name), text);
-    const collector = new CodeCollector(silentLogger);
+    const collector = new CodeCollector(silentLogger, limitBytes);
     const place = join(directory, 'index.mjs');
     await collector.wrap(() => Promise.resolve({} as Plugin))(place, { directory });
     const { packed } = collector.latest.get(place)!;
@@ -33,5 +34,11 @@ describe("a plugin's code in a recording", () => {
       password: 'secret',
     };
     expect(await recorded(files)).to.have.members(['index.mjs', 'package.json', 'rules.mjs']);
+  });
+
+  it('is left out if it would fill the recording', async () => {
+    const files = { 'index.mjs': `// ${randomBytes(2 ** 20).toString('base64')}` };
+    expect(await recorded(files)).to.include('index.mjs');
+    expect(await recorded(files, 2 ** 20)).to.equal(undefined);
   });
 });
