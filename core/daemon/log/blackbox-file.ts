@@ -96,7 +96,9 @@ export class BlackboxFile {
   private async save(bytes: Uint8Array): Promise<void> {
     const temporary = `${this.path}.tmp`;
     try {
-      await writeFile(temporary, bytes.slice(0, bytes.lastIndexOf(0x0a) + 1), { mode: 0o600 });
+      // An existing file would keep its mode, and a link would lead the lines elsewhere.
+      await rm(temporary, { force: true });
+      await writeFile(temporary, bytes.slice(0, bytes.lastIndexOf(0x0a) + 1), { mode: 0o600, flag: 'wx' });
       await rename(temporary, this.path);
     } finally {
       await rm(temporary, { force: true });

@@ -1,4 +1,14 @@
-import { existsSync, lstatSync, mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  lstatSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -89,6 +99,15 @@ describe('the blackbox file', () => {
     await (await run('other', at('other'))).file.close();
     push('second');
     expect([await texts('blackbox'), await texts('blackbox.node2')]).to.deep.equal([['first', 'second'], ['other']]);
+  });
+
+  it('is not saved through a link that has its temporary name', async () => {
+    writeFileSync(at('other'), 'untouched');
+    symlinkSync(at('other'), at('blackbox.tmp'));
+    await (await run('first')).file.close();
+    expect(readFileSync(at('other'), 'utf8')).to.equal('untouched');
+    expect(lstatSync(at('blackbox')).mode).to.equal(0o100600);
+    expect(await texts('blackbox')).to.deep.equal(['first']);
   });
 
   it('is the same in C and in TypeScript', async function () {
