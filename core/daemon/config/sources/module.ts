@@ -162,6 +162,9 @@ export class ModuleSource implements ConfigSource {
 
 /** An error of an HTTP client may quote its URL, with the password or a token. */
 function shown(error: unknown): string {
-  const [line = ''] = messageOf(error).slice(0, MAX_PROBLEM_LENGTH).split('\n');
+  const [whole = ''] = messageOf(error).split('\n', 1);
+  const start = whole.slice(0, MAX_PROBLEM_LENGTH);
+  // The cut may have removed the "@" by which a password is recognized.
+  const line = start === whole ? whole : start.replace(/(:\/\/)[^\s/]*$/, '$1***');
   return line.replace(/(:\/\/)[^\s/]*@/g, '$1***@').replace(/(:\/\/[^\s?]*\?)\S+/g, '$1***');
 }

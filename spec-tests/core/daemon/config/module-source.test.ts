@@ -48,6 +48,7 @@ describe('a configuration module', () => {
         'export default () => { throw new Error("no https://me:secret@host/x?token=secret") }',
         /\*\*\*@host\/x\?\*\*\*;/,
       ],
+      ['export default () => { throw new Error("x".repeat(480) + " https://me:secret-word@h") }', /x https:\/\/\*+;/],
       ['process.exit(3)', /exited with code 3/],
     ] as const) {
       write('m.mjs', code);
