@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { setEnvironmentData } from 'node:worker_threads';
+import { pathOfSource } from '../base/config-source-name.js';
 import { silentLogger, type Logger } from '../base/logger.js';
 import { ConfigError, type ProcessConfig } from '../daemon/config/errors.js';
 import { thisHost } from '../daemon/config/host.js';
@@ -216,7 +217,10 @@ class DaemonProcess {
 async function afterStateMove(config: ClusterConfig, log: Logger): Promise<ClusterConfig> {
   const { standardDirs } = config.system;
   if (standardDirs === undefined) return config;
-  const named = [config.file, ...config.entries.flatMap(({ value }) => (typeof value === 'string' ? value : []))];
+  const named = [
+    pathOfSource(config.file),
+    ...config.entries.flatMap(({ value }) => (typeof value === 'string' ? value : [])),
+  ];
   const stateDir = await moveState(standardDirs, named, log).catch((error: unknown) => {
     throw stateDirectoryError(standardDirs.chorale, error);
   });
