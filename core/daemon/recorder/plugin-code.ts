@@ -25,8 +25,6 @@ export interface PluginCode {
 
 /** Other files beside a module may be secret, and a recording ends up in bug reports. */
 const CODE_URL = /\bnew URL\(\s*['"]([^'":]+\.(?:proto|wasm))['"]/g;
-/** A comment such as "read from '/etc/app/token'" looks like an import. */
-const MODULE_FILE = /\.(?:[cm]?[jt]sx?|json|node|wasm)$/;
 /** The recorder stops if 8 MiB wait for the disk, and it writes the code of a start or a reload at once. */
 const MAX_PACKED_BYTES = 4 * 1024 * 1024;
 /** Nothing larger would fit, and encoding it would hold up the ring. */
@@ -80,7 +78,7 @@ async function pack(place: string): Promise<string | undefined> {
     wanted.add(findUp(dirname(file), 'package.json') ?? file);
     for (const [, name] of bytes.toString().matchAll(CODE_URL)) wanted.add(resolve(dirname(file), name!));
     for (const { found, packageName } of importsOf(file, bytes)) {
-      if (isOwn(found) || !MODULE_FILE.test(found)) continue;
+      if (isOwn(found)) continue;
       wanted.add(found);
       const installed = packageName && findUp(dirname(file), `node_modules/${packageName}`);
       if (!installed) continue;

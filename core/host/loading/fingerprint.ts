@@ -6,7 +6,14 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import type * as ImportMetaResolve from 'import-meta-resolve';
 import { attempt } from '../../base/errors.js';
 
-const IMPORT = /(?:\bfrom|\bimport|\b(require))\s*\(?\s*['"]([^'"\s]+)['"]/g;
+/**
+ * Matches an import, or a comment without any group, because "read from './host.json'" would name a file that differs between hosts.
+ * A long line is minified code, in which "//" is rather part of a string.
+ */
+const IMPORT =
+  /(?:^|\s)\/\/.{0,300}$|^[ \t]*\/\*[^]*?\*\/|(?:\bfrom|\bimport|\b(require))\s*\(?\s*['"]([^'"\s]+)['"]/gm;
+/** A string can look like an import too, and any other file may be a secret or a device. */
+const MODULE_FILE = /\.(?:[cm]?[jt]sx?|json|node|wasm)$/;
 /** Chorale and the libraries that come with it differ between nodes while Chorale itself is upgraded. */
 export const OWN_PACKAGES = ['chorale', 'protobufjs', 'inversify', 'reflect-metadata'];
 /** By file: the hash of a native addon when it was last read. */
@@ -17,7 +24,7 @@ export async function fingerprintOf(entry: string): Promise<string> {
   const hash = createHash('sha256');
   const files = new Set([attempt(() => realpathSync(entry)) ?? entry]);
   for (const file of files) {
-    // A comment may name a file that does not exist.
+    // A string may name a file that does not exist.
     const bytes = await readFile(file).catch(() => undefined);
     if (bytes === undefined) continue;
     hash.update(file.endsWith('.node') ? addonHash(file, bytes) : hashOf(bytes));
@@ -31,13 +38,14 @@ export function* importsOf(file: string, bytes: Buffer): Generator<{ found: stri
   if (file.endsWith('.node') || file.endsWith('.json')) return;
   // Loaded here, because a daemon without a user's plugin would only start more slowly.
   const { resolve } = createRequire(import.meta.url)('import-meta-resolve') as typeof ImportMetaResolve;
-  for (const [, isRequired, name = ''] of bytes.toString().matchAll(IMPORT)) {
+  for (const [, isRequired, name] of bytes.toString().matchAll(IMPORT)) {
+    if (name === undefined) continue;
     const packageName = /^(@[^/]+\/)?[^./#][^/]*/.exec(name)?.[0];
     if (isBuiltin(name) || OWN_PACKAGES.includes(packageName ?? '')) continue;
     const found = attempt(() =>
       isRequired ? createRequire(file).resolve(name) : fileURLToPath(resolve(name, pathToFileURL(file).href)),
     );
-    if (found !== undefined) yield { found, packageName };
+    if (found !== undefined && MODULE_FILE.test(found)) yield { found, packageName };
   }
 }
 

@@ -6,8 +6,10 @@ import { expect } from 'chai';
 import { fingerprintOf } from '../../../core/host/loading/fingerprint.js';
 
 const FILES = {
-  'index.mjs': "import './rules.cjs'; import 'node:fs'; import 'protobufjs'; // from './missing.js'",
-  'rules.cjs': "require('rates'); require('./addon.node');",
+  'index.mjs': "import './rules.cjs'; import 'node:fs'; import 'protobufjs'; // from './host.json'",
+  'rules.cjs': "/**\n * Not from './host.json'.\n */ require('rates'); log(`from './token'`); require('./addon.node');",
+  'host.json': '{}',
+  token: 'secret',
   'addon.node': 'machine code',
   'node_modules/rates/index.js': 'exports.rate = 1;',
   'node_modules/protobufjs/index.js': '',
@@ -38,6 +40,10 @@ describe("the hash of a plugin's files", () => {
   it("does not depend on the directory, on other files, or on Chorale's libraries", async () => {
     for (const file of ['client.mjs', 'node_modules/protobufjs/index.js'] as const)
       expect(await hashWith(file), file).to.equal(await hashWith());
+  });
+
+  it('does not depend on a file that only a comment or a string names', async () => {
+    for (const file of ['host.json', 'token'] as const) expect(await hashWith(file), file).to.equal(await hashWith());
   });
 
   it('includes the imports of an entry that is a symbolic link', async () => {
