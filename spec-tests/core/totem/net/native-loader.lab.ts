@@ -21,7 +21,7 @@ describe('net: finding the native addon', () => {
   function load(place: string, before = ''): string {
     const module = join(directory, place);
     mkdirSync(dirname(module), { recursive: true });
-    for (const file of [place, place.replace('native', 'package-folder')])
+    for (const file of ['native', 'package-folder', 'held-files'].map((name) => place.replace('native', name)))
       copyFileSync(join(ROOT, file), join(directory, file));
     const script = join(directory, 'script.mts');
     writeFileSync(
