@@ -13,7 +13,9 @@ import { checkSize } from './content.js';
 import type { FromModule, ToModule } from './module-main.js';
 import type { ConfigSource, Watcher } from './source.js';
 
-const MAIN = new URL(import.meta.url.endsWith('.ts') ? './module-main.ts' : './module-main.js', import.meta.url);
+/** A function, because a program's CommonJS bundle contains this module, and has no `import.meta`. */
+const mainOfThread = (): URL =>
+  new URL(import.meta.url.endsWith('.ts') ? './module-main.ts' : './module-main.js', import.meta.url);
 const TIMES = { timeoutMs: 10_000, retryMs: 5000 };
 const MAX_PROBLEM_LENGTH = 500;
 /** A host that is still booting fails in these ways. */
@@ -138,7 +140,7 @@ export class ModuleSource implements ConfigSource {
 
   private newThread(): Worker {
     const options = { workerData: this.path, name: 'configuration', resourceLimits: { maxOldGenerationSizeMb: 256 } };
-    const thread = atOrdinaryPriority(optionalNative(), () => startThread(MAIN, options));
+    const thread = atOrdinaryPriority(optionalNative(), () => startThread(mainOfThread(), options));
     const ended = (error: unknown): void => {
       if (thread !== this.thread) return;
       this.endThread(new Error(messageOf(error)));

@@ -33,8 +33,6 @@ export interface Restart extends Invocation {
 /** Separates the result from whatever the plugins print. */
 const MARK = '\nchorale faults: ';
 
-const HELD_VALIDATOR = new URL('../../../roles/validator-main.js', import.meta.url);
-
 /** The candidate goes to standard input, because it may have passwords. */
 export function validatorCommand(candidate: Candidate | Restart): {
   program: string;
@@ -44,7 +42,8 @@ export function validatorCommand(candidate: Candidate | Restart): {
 } {
   const input = serialize(candidate).toString('base64');
   // Only the daemon's own release knows the form of its parsed configuration.
-  if ('config' in candidate && isPackageReplaced()) return { ...heldCommand(HELD_VALIDATOR, []), input };
+  if ('config' in candidate && isPackageReplaced())
+    return { ...heldCommand(new URL('../../../roles/validator-main.js', import.meta.url), []), input };
   return {
     program: process.execPath,
     arguments: [join(packageFolder(), 'dist/core/cli/choraled.js'), '--validate'],
