@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { expect } from 'chai';
 import { jsonCodec } from 'chorale/sdk';
 import { SessionClient, change } from 'chorale/sdk/sessions';
 import { startNode } from '../../daemon/embedded/built-client.js';
-import { eventually } from '../../../support/wait.js';
 
 const ADD = change(8, jsonCodec<number>(), jsonCodec<number>());
 
@@ -28,23 +28,21 @@ describe('a node that stops gracefully', () => {
   before(() => (stateDir = mkdtempSync(join(tmpdir(), 'chorale-stop-'))));
   after(() => rmSync(stateDir, { recursive: true }));
 
-  it('lets new code check its replay of the very last change', async () => {
-    const lines: string[] = [];
-    const start = (version: number) => {
+  it('keeps new code from replaying the very last change', async () => {
+    /** Runs the node with that version for one change, and returns the sum. */
+    const add = async (version: number): Promise<number> => {
       const file = join(stateDir, 'sum.mjs');
       writeFileSync(file, pluginOf(version));
-      return startNode({ stateDir, services: [file], log: (line) => void lines.push(line) });
+      const cluster = await startNode({ stateDir, services: [file], log: () => undefined });
+      try {
+        const client = new SessionClient('sum', cluster.node);
+        await client.open();
+        return await client.call(ADD, 1).finally(() => client.close());
+      } finally {
+        await cluster.close();
+      }
     };
-    let cluster = await start(1);
-    try {
-      const client = new SessionClient('sum', cluster.node);
-      await client.open();
-      await client.call(ADD, 1).finally(() => client.close());
-      await cluster.close();
-      cluster = await start(2);
-      await eventually('the stop', () => lines.some((line) => /sum stops .* gives a different state/.test(line)));
-    } finally {
-      await cluster.close();
-    }
+    // Version 2 adds twice the amount, so its replay of the first change would give 4.
+    expect([await add(1), await add(2)]).to.deep.equal([1, 3]);
   });
 });
