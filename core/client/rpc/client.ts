@@ -103,6 +103,7 @@ export abstract class RpcClient implements Disposable {
     }
   }
 
+  /** Calls an rpc. Each method of a generated client does only this. */
   protected async $call<Q, R>(rpc: Rpc<Q, R>, request: Q, options?: RpcOptions): Promise<R> {
     return await this.#calls.add(rpc, request, this.#limits(options));
   }

@@ -28,13 +28,17 @@ export function addCall(service: Command, { io, daemon }: CommandContext): void 
     .argument('[json...]', `the arguments, each as JSON, such as 7 or '"text"'; - is standard input`)
     .action(async (name: string, operation: string, texts: string[], options: JsonOption) => {
       const args = await argumentsOf(texts, io);
+      const print = (result: unknown, indent: number): void => {
+        const isBytes = result instanceof Uint8Array;
+        const data = isBytes ? { result: valueText(result), encoding: 'base64' } : { result };
+        show(io, options, data, () => (isBytes ? valueText(result) : (plainJson(result, indent) ?? '')));
+      };
       const isDefined = await isDefinedService(daemon(), name);
       const schema = isDefined === true ? undefined : await schemaOf(daemon(), name);
-      if (schema !== undefined) {
+      if (schema !== undefined)
         return callPlugin(daemon(), { name, schema, operation, args }, (result, isEvent) =>
-          show(io, options, { result }, () => JSON.stringify(result, undefined, isEvent ? 0 : 2)),
+          print(result, isEvent ? 0 : 2),
         );
-      }
       // Another kind of service would take the requests for its own.
       if (isDefined === false) {
         const text = `service ${name} is not one that defineService has created, and its engine has no generated service`;
@@ -44,10 +48,7 @@ export function addCall(service: Command, { io, daemon }: CommandContext): void 
         cluster.call(name, operation, args).catch((error: Error) => {
           throw commandError(error, `${name}.${operation}`);
         });
-      const result = await withCluster(daemon(), call, 'chorale');
-      const isBytes = result instanceof Uint8Array;
-      const data = isBytes ? { result: valueText(result), encoding: 'base64' } : { result };
-      show(io, options, data, () => (isBytes ? valueText(result) : (plainJson(result, 2) ?? '')));
+      print(await withCluster(daemon(), call, 'chorale'), 2);
     });
 }
 
