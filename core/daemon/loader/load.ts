@@ -5,6 +5,7 @@ import { isReplaced } from '../../platform/held-files.js';
 import { compileScript, writeCodeCache } from './code-cache.js';
 import { withDefaultThreshold } from './early-optimization.js';
 
+/** A program's CommonJS bundle contains this module too, and has no URL. */
 export const HAS_BUNDLES = !String(import.meta.url).endsWith('.ts');
 /** The bundler does not follow an import by a constant, and so keeps the daemon out of other bundles. */
 const SHARED = '../bundle/shared.js';
