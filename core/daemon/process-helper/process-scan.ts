@@ -34,6 +34,10 @@ export class ProcessScan {
     return [...tree];
   }
 
+  includes({ pid, identity }: ProcessEntry): boolean {
+    return this.byPid.get(pid)?.identity === identity;
+  }
+
   parentOf({ parent }: ProcessEntry): ProcessEntry | undefined {
     return this.byPid.get(parent);
   }

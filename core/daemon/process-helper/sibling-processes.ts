@@ -56,7 +56,8 @@ export class SiblingProcesses {
    * `hasServer`: the start has left a server, so a process without a listening socket or a pid file was a job or a logger.
    */
   async review(scan: ProcessScan, horizon: number, hasServer: boolean): Promise<string | undefined> {
-    const ended = [...this.siblings.values()].filter(({ entry }) => !isAlive(entry));
+    // The caller has judged the program by this scan, so a later end belongs to the next review.
+    const ended = [...this.siblings.values()].filter(({ entry }) => !scan.includes(entry) && !isAlive(entry));
     for (const sibling of this.siblings.values()) {
       if (ended.includes(sibling)) sibling.hasFailed ||= this.hasFailed(sibling.pid);
       else if (hasServer && !sibling.isServer) {

@@ -122,6 +122,15 @@ describe('the verdict on the processes that a start has left', function () {
       expect(await stateAt(201)).to.equal('running');
     });
 
+  it('judges the moment of its scan if the program is killed during the review', async () => {
+    await start('setsid', '');
+    // An earlier kill counts as the script's own.
+    await sleep(250);
+    const scan = new ProcessScan();
+    await end('SIGKILL');
+    expect([(await followed.review(scan, 1000)).kind, await stateAt(1)]).to.deep.equal(['running', 'missing']);
+  });
+
   it('follows a program that was restarted from outside when a job of its start ends much later', async () => {
     await start('[ $1 = restart ] || { sleep 60 & echo $! > job; };', '');
     await end('SIGTERM', false);
