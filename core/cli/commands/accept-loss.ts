@@ -9,8 +9,8 @@ export const acceptLossFamily: CommandFamily = (program, { io, daemon }) => {
       .summary('let a service go on without the nodes that it waits for')
       .description(
         'Lets a service that waits for missing nodes go on with the latest state of the nodes that are present. Changes that ' +
-          'only the missing nodes have are lost; for a durable service, even if those nodes return. The node must be quorate. On a node whose state ' +
-          'belongs to another cluster, the command discards that state if the other nodes are serving.',
+          'only the missing nodes have are lost; for a durable service, even if those nodes return. Empty their state directories before they start again, or they could serve the old state. ' +
+          'The node must be quorate. On a node whose state belongs to another cluster, the command discards that state if the other nodes are serving.',
       )
       .argument('<service>', 'the service that "chorale status" names, such as coordination or ckpt')
       .option(

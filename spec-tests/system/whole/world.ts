@@ -159,7 +159,8 @@ export class WholeWorld extends World<WholeHost> {
     this.hasAcceptedLoss ||= hasNewDisk;
     for (const one of absent) {
       this.givesUp(one);
-      if (one.hasGoneOnAlone) this.empty(one);
+      const { hasGoneOnAlone, hasStoppedWithPeer } = this.host(one.id);
+      if (hasGoneOnAlone || hasStoppedWithPeer) this.empty(one);
     }
     const accept = (): void => {
       if (this.host(id).daemon !== daemon) return;
@@ -221,6 +222,8 @@ class WholeHost extends Host {
   hasGoneOnAlone = false;
   /** It then had a proof that the other half of its pair had stopped, so it can also start alone. */
   knowsPeerIsOff = false;
+  /** It has last left a pair that stopped as a whole, after which the tie breaker can start alone. */
+  hasStoppedWithPeer = false;
   /** Its disk is new, it has met no other host since, and its file does not say that there are any. */
   private mayBeginCluster = false;
   private hasSecond = false;
@@ -245,7 +248,9 @@ class WholeHost extends Host {
 
   /** A graceful stop ends with this call too, after the process has left by itself. */
   override kill(): void {
-    const { clients } = this.world;
+    const { clients, hosts } = this.world;
+    if (hosts.length === 2 && hosts.every(({ daemon }) => daemon?.isStopping))
+      for (const host of hosts) host.hasStoppedWithPeer = true;
     if (this.process?.isRunning) {
       clients.effects.hostFailed(this);
       clients.hostLost(this);
@@ -267,7 +272,7 @@ class WholeHost extends Host {
   override replaceDisk(): void {
     this.world.clients.hostLost(this);
     super.replaceDisk();
-    this.hasGoneOnAlone = false;
+    this.hasGoneOnAlone = this.hasStoppedWithPeer = false;
     this.mayBeginCluster = this.world.setting.rule === 'no_provider';
   }
 
@@ -297,6 +302,7 @@ class WholeHost extends Host {
       clients.effects.noteFaults();
       if (!node.authority.mayDecide) return;
       this.hasGoneOnAlone = node.members.length === 1;
+      this.hasStoppedWithPeer &&= daemon.isStopping;
       // The proof outlasts a restart, although the new daemon does not list it.
       this.knowsPeerIsOff ||= this.world.hosts.some(({ id }) => node.authority.isFenced(id));
       this.knowsPeerIsOff &&= this.hasGoneOnAlone;
