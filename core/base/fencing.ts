@@ -42,6 +42,8 @@ export interface Fencing {
   readonly holdsStarts?: boolean;
   /** @internal The time for which work may run here without quorum. Undefined unless each takeover waits for this node's fencing. */
   readonly quorumLossDelayMs?: number | undefined;
+  /** @internal Each takeover waits until this node is off, even after a restart of all other nodes. */
+  readonly isAwaitedUntilOff?: boolean;
   /** @internal It changes when a member fails, or when this node may have missed a quorate ring. */
   readonly failures?: number;
   /** @internal */

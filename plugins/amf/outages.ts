@@ -25,12 +25,15 @@ export interface Circumstances {
   /** See `Storage.outdatedCause`. */
   readonly outdatedCause?: string | undefined;
   hasLeftovers(instance: Instance): boolean;
+  /** The SU is frozen, and this node has kept it running without quorum. */
+  isRunningFrozen?(unit: Unit): boolean;
   unconfirmedOf(instance: Instance): readonly Unconfirmed[];
 }
 
 /** The SUs that do the work of an SI, as far as this node knows. */
-export function runningUnitsOf(instance: Instance, { quorate, awaitingFence }: Circumstances): Unit[] {
-  return quorate ? workersOf(instance).filter(({ node }) => !awaitingFence.includes(node.state.member!)) : [];
+export function runningUnitsOf(instance: Instance, { quorate, awaitingFence, isRunningFrozen }: Circumstances): Unit[] {
+  if (!quorate) return instance.group.units.filter((unit) => isRunningFrozen?.(unit));
+  return workersOf(instance).filter(({ node }) => !awaitingFence.includes(node.state.member!));
 }
 
 /** A lock of an SU or a node says where an SI must not run, and not that it should run nowhere. */

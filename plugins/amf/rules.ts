@@ -6,6 +6,8 @@ export const RULES = {
   changeHistory: 6,
   /** On a ring without a key, the state has only an outline of the configuration. */
   outlines: 6,
+  /** A frozen SU that has outlasted the loss of its node becomes part of the model again. */
+  adoptsFrozen: 6,
 } as const;
 
 export type Rule = keyof typeof RULES;

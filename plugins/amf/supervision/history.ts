@@ -151,6 +151,7 @@ export class ApplicationHistory {
     if (returns && last.reason === `${node} ${DEPARTED}`) return `${node} is back after a drain or a shutdown`;
     if (last.kind === 'stopped') return last.reason === LOCKED ? 'an operator has unlocked it' : last.reason;
     if (last.kind === 'unfrozen') return last.reason;
+    if (last.kind === 'frozen') return 'it has kept running there while it was frozen';
     return hasOtherParts ? 'that node is ready for its part' : 'the cluster has started again';
   }
 
@@ -165,6 +166,7 @@ export class ApplicationHistory {
     if (node.departs) return `${name} ${DEPARTED}`;
     const fenced = [...this.replica.state().leftovers.nodes].filter(([, { isFenced }]) => isFenced);
     if (fenced.some(([id]) => node.isOn(id, this.replica.conf.nodelist.get(id) ?? ''))) return `${name} was fenced`;
+    if (!isPresent && group.application.isFrozen) return undefined;
     if (!isPresent) return `${name} has left the cluster`;
     if (unit.isNodeDisabled || node.state.reboots) return `a recovery has escalated to all of ${name}`;
     if (unit.components.some((one) => one.state.unclean)) return `${name} has lost quorum, or its daemon has restarted`;

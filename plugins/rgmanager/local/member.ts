@@ -11,7 +11,7 @@ import {
 import { waivesFencing } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';
 import { lostNodes, type Introduction } from '../model/membership.js';
-import { mergeFlags, type Presence } from '../model/state.js';
+import { mergeFlags, type Flags, type Presence } from '../model/state.js';
 import type { Absence } from './absence.js';
 import type { Configurations } from './configurations.js';
 import { DerivedFlags } from './derived-flags.js';
@@ -256,7 +256,7 @@ export class Member {
     const { services } = cluster.state;
     // A frozen service that a restarted daemon finds was left running on purpose.
     const isSpared = (name: string): boolean =>
-      !isLost && !isExcluded && name in services && cluster.has(services[name]!, 'frozen');
+      !isExcluded && this.isFrozen(name) && (!isLost || this.isAwaited(cluster, name));
     const isFailed = (name: string): boolean => !isLost && name in services && cluster.has(services[name]!, 'failed');
     const stopped = executor.abandon((name) => !isSpared(name) && !isFailed(name));
     executor.stopOrphans((name) => !this.isFrozen(name));
@@ -264,10 +264,23 @@ export class Member {
     if (stopped.length > 0) context.log.log('crit', `This node ${cause}, and stops ${stopped.join(', ')}`);
   }
 
-  /** It also knows the services that the cluster does not have yet. */
+  /**
+   * Whether the others would start a frozen service only when this node has returned or is off. They store its owner, so that holds
+   * after their restart too. A node that is cut off from its storage is not off, and would keep the service's addresses.
+   */
+  private isAwaited({ state }: Cluster, name: string): boolean {
+    const isOwner = state.flags[`owner ${name}`]?.[0] === this.dependencies.context.nodeId;
+    return isOwner && !this.doesWithoutFencing && this.fencing?.hasFabricPorts !== true;
+  }
+
+  /** It also knows what the state lacks, as after a merge with a node that has just started. */
   private isFrozen(name: string): boolean {
     const { cluster, flags } = this.dependencies;
-    return (cluster().state.flags[`frozen ${name}`] ?? flags.flags[`frozen ${name}`])?.[0] === 1;
+    const key = `frozen ${name}`;
+    const newest: Flags = {};
+    for (const { [key]: entry } of [cluster().state.flags, flags.flags])
+      if (entry) mergeFlags(newest, { [key]: entry });
+    return newest[key]?.[0] === 1;
   }
 
   private get limitations(): Pick<Presence, 'configurations' | 'ineligible' | 'unmanaged' | 'doubts'> {

@@ -86,15 +86,15 @@ describe('rgmanager: safety', () => {
     expect(world.up.size).to.equal(1);
   });
 
-  it('stops its services when it loses quorum, frozen ones too', async () => {
+  it('stops its services when it loses quorum, except frozen ones', async () => {
     const world = await started([domain({}, 1), service('web', { domain: 'd' }), service('db', { domain: 'd' })]);
     await world.request('freeze', 'db');
     world.canFence = false;
     world.cluster.partition([2, 3]);
-    await world.cluster.until(() => world.resources.get(1)!.size === 0, 'the stops', 3000);
+    await world.cluster.until(() => world.resources.get(1)!.size === 1, 'the stop', 3000);
     expect((await world.request('enable', 'web', 1, 1)).code).to.equal('noQuorum');
     await world.cluster.run(2000);
-    expect(world.actions).to.deep.equal(['stop script:web on 1', 'stop script:db on 1']);
+    expect(world.actions).to.deep.equal(['stop script:web on 1']);
   });
 
   it('acts at once on a loss of quorum without a membership change', async () => {
