@@ -6,6 +6,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -81,6 +82,14 @@ describe('file disk', () => {
     await Promise.all(writers.map((writer) => writer.keep()));
     expect(warnings).to.deep.equal([]);
     expect(readdirSync(directory)).to.deep.equal(['fdata']);
+  });
+
+  it('writes the data for corosync-blackbox through no link', async () => {
+    writeFileSync(join(directory, 'other'), 'kept');
+    symlinkSync('other', join(directory, 'fdata.1.new'));
+    await new FlightData(directory, 1, () => [], {} as Logger).keep();
+    expect(readFileSync(join(directory, 'other'), 'utf8')).to.equal('kept');
+    expect(readdirSync(directory)).to.have.members(['fdata', 'other']);
   });
 
   it('logs an error while it encodes the data for corosync-blackbox, and writes the next time', async () => {

@@ -1,4 +1,4 @@
-import { rename, writeFile } from 'node:fs/promises';
+import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Writer } from '../../../base/writer.js';
 import type { Logger } from '../../../base/logger.js';
@@ -36,8 +36,11 @@ export class FlightData {
     const path = join(this.directory, FLIGHT_DATA_FILE);
     const temporary = temporaryOfNode(path, this.nodeId);
     try {
+      const bytes = flightData(this.lines());
+      // An existing file would keep its mode, and a link would lead the lines elsewhere.
+      await rm(temporary, { force: true });
       // corosync-blackbox reads the file right after its request, so there is no time for the syncs of `replaceFile`.
-      await writeFile(temporary, flightData(this.lines()), { mode: 0o600 });
+      await writeFile(temporary, bytes, { mode: 0o600, flag: 'wx' });
       await rename(temporary, path);
     } catch (error) {
       this.log.log('warning', `Cannot write ${path} for corosync-blackbox: ${messageOf(error)}`);

@@ -1,4 +1,4 @@
-import { lstat, rename, writeFile } from 'node:fs/promises';
+import { lstat, rename, rm, writeFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   CommandError,
@@ -130,6 +130,8 @@ function statusWriter(path: string | undefined, io: CommandIo, log: Logger): (re
 async function replaceStatus(path: string, text: string): Promise<void> {
   // A rename would destroy a link, a pipe or a device, such as /dev/stdout.
   if ((await lstat(path).catch(() => undefined))?.isFile() === false) return writeFile(path, text);
-  await writeFile(`${path}.new`, text);
+  // The file is usually in /tmp, where any user can put a link under this name.
+  await rm(`${path}.new`, { force: true });
+  await writeFile(`${path}.new`, text, { flag: 'wx' });
   await rename(`${path}.new`, path);
 }
