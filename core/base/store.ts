@@ -14,6 +14,8 @@ export interface Store {
    * failing. If the method is missing, a value is persistent when `save` returns.
    */
   kept?(key: string): Kept;
+  /** @internal The node has no disk by design, so a value that is not kept is no fault. */
+  readonly isDiskless?: true;
   /** @internal The bytes of a `load` as a recording gets them, if they can have secrets. */
   withoutSecrets?(key: string, bytes: Uint8Array): Uint8Array;
 }

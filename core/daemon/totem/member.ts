@@ -13,7 +13,7 @@ import type { TotemRing } from './types.js';
 const MAX_MESSAGE_BYTES = 2 ** 20;
 
 /** Totem draws each ring's number at random if it cannot store the last one, so that a restart repeats none: see `RingSequences`. */
-const NO_STORE: Store = { load: () => undefined, save: () => undefined, kept: () => 'no' };
+const NO_STORE: Store = { load: () => undefined, save: () => undefined, kept: () => 'no', isDiskless: true };
 
 interface Waiting {
   readonly bytes: Uint8Array;

@@ -116,7 +116,8 @@ export class RingSequences {
     const cause = this.forgotten
       ? 'the stored one is damaged'
       : 'the next one could not be written to the state directory in time (the disk is slow or failing)';
-    ring.logger.log('notice', `Using the random ring sequence ${drawn}, so that none is used twice: ${cause}.`);
+    if (!ring.store.isDiskless)
+      ring.logger.log('notice', `Using the random ring sequence ${drawn}, so that none is used twice: ${cause}.`);
     this.forgotten = false;
     this.save(drawn);
     return drawn;

@@ -51,14 +51,16 @@ describe('openRing', () => {
     expect((await membership(a, 'abc')).joined).to.deep.equal(['c']);
   });
 
-  it('repeats no ring id after a restart', async () => {
+  it('repeats no ring id after a restart, and misses no disk', async () => {
+    const lines: string[] = [];
     const ids = new Set<string>();
     for (let run = 0; run < 3; run++) {
-      const ring = await open({});
+      const ring = await open({ logLevel: 'info', log: (line) => void lines.push(line) });
       ids.add((await membership(ring, 'local')).ringId);
       await ring.close();
     }
     expect(ids.size).to.equal(3);
+    expect(lines.join()).to.contain('new membership').and.not.contain('disk');
   });
 
   it('slows an awaited sender down, and leaves the ring rather than skip an event that nobody reads', async () => {
