@@ -114,6 +114,21 @@ describe('daemon: HTTP', () => {
     expect((await ask('/cluster.json', { headers: { host: `localhost:${port}` } })).status).to.equal(200);
   });
 
+  it('takes the whole body of a refused request before it closes the connection', async () => {
+    await begin({ adminTokenFile: tokenFile });
+    const body = Buffer.alloc(16 * 2 ** 20);
+    for (const [token, status] of Object.entries({ [TOKEN]: 413, wrong: 401 })) {
+      // Like Python's urllib, this client reads nothing before it has sent all.
+      const socket = connect(port, '127.0.0.1').pause();
+      const head = [`Host: 127.0.0.1:${port}`, `Authorization: Bearer ${token}`, `Content-Length: ${body.length}`];
+      socket.write(`POST /amf HTTP/1.1\r\n${head.join('\r\n')}\r\nConnection: close\r\n\r\n`);
+      await new Promise((resolve, reject) =>
+        socket.once('error', reject).write(body, (e) => (e ? reject(e) : resolve(0))),
+      );
+      expect(String(await socket.toArray())).to.contain(`HTTP/1.1 ${status} `);
+    }
+  });
+
   it('does operations for its own page and who has the admin token', async () => {
     const readerFile = join(directory, 'reader');
     writeFileSync(readerFile, `${TOKEN}-reader`);
@@ -126,7 +141,7 @@ describe('daemon: HTTP', () => {
     expect((await post({ origin: 'http://news.example' })).status).to.equal(403);
     expect((await post({ 'sec-fetch-site': 'cross-site' })).status).to.equal(403);
     expect((await post({}, 'LOCK')).status).to.equal(400);
-    expect((await post({}, 'x'.repeat(100_000)).catch(() => ({ status: 413 }))).status).to.equal(413);
+    expect((await post({}, 'x'.repeat(100_000))).status).to.equal(413);
     expect(daemon.count('operate')).to.equal(0);
     expect((await post({ origin: `http://127.0.0.1:${port}` })).status).to.equal(202);
     expect(daemon.asked.filter(([what]) => what === 'operate')).to.deep.equal([

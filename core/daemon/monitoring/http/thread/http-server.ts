@@ -113,7 +113,7 @@ export class HttpServer {
   }
 
   private async handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    // A request whose body is abandoned loses this property.
+    // An aborted request loses this property.
     const { socket } = request;
     useOriginForm(request);
     const routes = [...this.mounts].find(([prefix]) => request.url!.startsWith(prefix))?.[1];
@@ -135,7 +135,13 @@ export class HttpServer {
     const { status, type, body, headers } = reply;
     if (status === 429 || status === 503) response.setHeader('retry-after', 1);
     response.writeHead(status, { ...HEADERS, 'content-type': type, 'content-length': body.length, ...headers });
-    response.end(response.req.method === 'HEAD' ? undefined : body);
+    const { req: request } = response;
+    if (request.complete) response.end(body);
+    else {
+      // The end may close the connection, and a client that is still sending would then get an error instead of the reply.
+      response.write(body);
+      request.once('end', () => response.end()).resume();
+    }
     return new Promise((resolve) => {
       let late: NodeJS.Timeout | undefined;
       const startTimer = (): void => void (late = setTimeout(() => socket.destroy(), this.times.answerMs).unref());
@@ -188,11 +194,11 @@ function useOriginForm(request: IncomingMessage): void {
   request.url = `/${rest!}`;
 }
 
-/** Undefined if the body is too long; the rest is not read. */
+/** Undefined if the body is too long. */
 async function bodyOf(request: IncomingMessage): Promise<string | undefined> {
   const chunks: Buffer[] = [];
   let length = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
+  for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     length += chunk.length;
     if (length > MAX_BODY_BYTES) return undefined;
     chunks.push(chunk);
