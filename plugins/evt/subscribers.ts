@@ -3,6 +3,7 @@ import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
 import { EVENTS_PER_STEP, eachInSteps, sameRetained, type Channel, type Retained } from './channel.js';
 import type { EventIds } from './event-ids.js';
 import { matches } from './filter.js';
+import { FilterIndex } from './filter-index.js';
 import { PublishedEvent, type SubscribeRequest, type Taken } from './messages.proto.js';
 import { Subscriber, type Outlet, type Subscription, type WaitingLimits } from './subscriber.js';
 
@@ -15,7 +16,7 @@ interface LocalOpen {
   readonly channel: number;
   readonly subscriber: Subscriber;
   /** The subset of the subscriber's subscriptions that belongs to this handle. */
-  readonly subscriptions: Set<Subscription>;
+  readonly subscriptions: Set<Routed>;
   /**
    * The retained events queued for this handle, with the number of subscriptions for each. None is delivered again, unless all its
    * copies were dropped before the program received one.
@@ -26,14 +27,22 @@ interface LocalOpen {
   at: Channel;
 }
 
+interface Routed extends Subscription {
+  readonly open: LocalOpen;
+  /** The subscriptions get an event in the order in which they were made. */
+  readonly serial: number;
+}
+
 /** Routes events to the subscriptions of local clients. This state is not replicated. */
 export class Subscribers {
   private readonly subscribers = new Map<OwnerId, Subscriber>();
   private readonly opens = new Map<string, LocalOpen>();
   private readonly byChannel = new Map<Channel, Set<LocalOpen>>();
+  private readonly indexes = new Map<Channel, FilterIndex<Routed>>();
   private readonly byOwner = new Map<OwnerId, Set<LocalOpen>>();
   /** The `overheadOf` all subscriptions. */
   private overhead = 0;
+  private lastSerial = 0;
 
   constructor(
     private readonly outlet: Outlet,
@@ -57,23 +66,24 @@ export class Subscribers {
     const subscriber = this.subscribers.get(owner) ?? new Subscriber(owner, this.outlet, this.clock, this.limits);
     if (subscriber.subscriptions.has(number)) return false;
     this.subscribers.set(owner, subscriber);
-    const subscription = { ...request, number, lossPending: false, lastLossAt: undefined };
-    subscriber.subscriptions.set(number, subscription);
     const key = openKey(owner, handle);
     const open = this.opens.get(key) ?? {
       owner,
       channel: handle,
       subscriber,
-      subscriptions: new Set<Subscription>(),
+      subscriptions: new Set<Routed>(),
       had: new Map<bigint, number>(),
       isComplete: false,
       at: channel,
     };
+    const serial = ++this.lastSerial;
+    const subscription = { ...request, number, lossPending: false, lastLossAt: undefined, open, serial };
+    subscriber.subscriptions.set(number, subscription);
     open.subscriptions.add(subscription);
     this.overhead += overheadOf(subscription);
     this.opens.set(key, open);
     this.byOwner.set(owner, (this.byOwner.get(owner) ?? new Set<LocalOpen>()).add(open));
-    this.place(open, channel);
+    this.place(open, channel, [subscription]);
     yield* this.catchUp(open, channel.retained, open.isComplete ? [subscription] : undefined);
     return true;
   }
@@ -82,9 +92,10 @@ export class Subscribers {
   *unsubscribe(owner: OwnerId, number: number): Steps<boolean> {
     const subscriber = this.subscribers.get(owner);
     if (subscriber?.subscriptions.has(number) !== true) return false;
-    const subscription = subscriber.subscriptions.get(number)!;
-    const open = this.opens.get(openKey(owner, subscription.channel))!;
+    const subscription = subscriber.subscriptions.get(number) as Routed;
+    const { open } = subscription;
     open.subscriptions.delete(subscription);
+    this.indexes.get(open.at)?.delete(subscription);
     this.overhead -= overheadOf(subscription);
     yield* subscriber.drop((one) => one === subscription);
     // Its queued retained events may match another subscription.
@@ -127,24 +138,28 @@ export class Subscribers {
 
   /** Delivers an event to every matching subscription. */
   *published(channel: Channel, event: PublishedEvent): Steps {
-    const opens = this.byChannel.get(channel);
-    if (opens === undefined) return;
+    const index = this.indexes.get(channel);
+    if (index === undefined) return;
+    const pauses = !this.hasFew(channel);
     let bytes: Uint8Array | undefined;
+    // The event may be a view of the ring's memory.
+    if (pauses) event = PublishedEvent.view((bytes = PublishedEvent.encode(event)));
     let count = 0;
-    for (const open of opens) {
-      for (const subscription of open.subscriptions) {
-        if (++count % MATCHES_PER_STEP === 0) {
-          // The event may be a view of the ring's memory.
-          if (count === MATCHES_PER_STEP) event = PublishedEvent.view((bytes ??= PublishedEvent.encode(event)));
-          yield;
-        }
-        if (!matches(subscription, event.patterns)) continue;
-        bytes ??= PublishedEvent.encode(event);
-        if (event.retention > 0n) {
-          given(open, event.id);
-          open.subscriber.deliver(subscription, event.priority, bytes, () => dropped(open, event.id));
-        } else open.subscriber.deliver(subscription, event.priority, bytes);
-      }
+    const found: Routed[] = [];
+    for (const shape of index.shapes.values()) {
+      if (pauses && ++count % MATCHES_PER_STEP === 0) yield;
+      shape.collect(event.patterns, found);
+    }
+    if (found.length > 1) found.sort((a, b) => a.serial - b.serial);
+    for (const subscription of found) {
+      if (pauses && ++count % MATCHES_PER_STEP === 0) yield;
+      const { open } = subscription;
+      if (!open.subscriptions.has(subscription) || !matches(subscription, event.patterns)) continue;
+      bytes ??= PublishedEvent.encode(event);
+      if (event.retention > 0n) {
+        given(open, event.id);
+        open.subscriber.deliver(subscription, event.priority, bytes, () => dropped(open, event.id));
+      } else open.subscriber.deliver(subscription, event.priority, bytes);
     }
   }
 
@@ -156,8 +171,9 @@ export class Subscribers {
   /** Rebinds the handles after synchronization has replaced the channel objects, whose events may differ. */
   *rebuild(find: (owner: OwnerId, handle: number) => Channel | undefined, offered: EventIds): Steps {
     this.byChannel.clear();
+    this.indexes.clear();
     const lost = [...this.opens.values()].filter(({ owner, channel }) => find(owner, channel) === undefined);
-    const ended = new Set(lost.flatMap(({ subscriptions }) => [...subscriptions]));
+    const ended = new Set<Subscription>(lost.flatMap(({ subscriptions }) => [...subscriptions]));
     for (const open of lost) this.forget(open);
     for (const subscriber of new Set(lost.map((open) => open.subscriber)))
       yield* subscriber.drop((one) => ended.has(one));
@@ -165,7 +181,7 @@ export class Subscribers {
     for (const open of this.opens.values()) {
       const before = open.at;
       const channel = find(open.owner, open.channel)!;
-      this.place(open, channel);
+      this.place(open, channel, open.subscriptions);
       const hasMissed = [...channel.lastUnretained.values()].some((id) => !offered.knows(id));
       if (hasMissed) for (const subscription of open.subscriptions) open.subscriber.lose(subscription);
       let known = diffs.get(before);
@@ -176,18 +192,28 @@ export class Subscribers {
     }
   }
 
-  private place(open: LocalOpen, channel: Channel): void {
+  private place(open: LocalOpen, channel: Channel, added: Iterable<Routed>): void {
     const opens = this.byChannel.get(channel) ?? new Set();
     this.byChannel.set(channel, opens.add(open));
     open.at = channel;
+    const index = this.indexes.get(channel) ?? new FilterIndex();
+    this.indexes.set(channel, index);
+    for (const subscription of added) index.add(subscription);
   }
 
   private forget(open: LocalOpen): void {
-    for (const subscription of open.subscriptions) this.overhead -= overheadOf(subscription);
+    for (const subscription of open.subscriptions) {
+      this.overhead -= overheadOf(subscription);
+      this.indexes.get(open.at)?.delete(subscription);
+    }
+    open.subscriptions.clear();
     this.opens.delete(openKey(open.owner, open.channel));
     this.byOwner.get(open.owner)?.delete(open);
     const opens = this.byChannel.get(open.at);
-    if (opens?.delete(open) && opens.size === 0) this.byChannel.delete(open.at);
+    if (opens?.delete(open) && opens.size === 0) {
+      this.byChannel.delete(open.at);
+      this.indexes.delete(open.at);
+    }
   }
 
   /** Delivers, once each, the matching events of `retained` that the handle has not had. */
