@@ -33,6 +33,9 @@ export type {
   ServiceTimer,
 } from '../features/coordination/protocol/definition.js';
 
+// A configuration source
+export type { ReadConfig, WatchConfig } from '../base/config-module.js';
+
 // Embedding a node
 export { ChoraleNode } from '../daemon/node/node.js';
 export type { NodeBindings } from '../daemon/node/node.js';

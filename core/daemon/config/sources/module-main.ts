@@ -1,6 +1,7 @@
 /** The thread that runs a user's configuration module. An uncaught error ends only this thread. */
 import { pathToFileURL } from 'node:url';
 import { parentPort, workerData } from 'node:worker_threads';
+import type { ReadConfig, WatchConfig } from '../../../base/config-module.js';
 import { causesOf, messageOf } from '../../../base/errors.js';
 
 export type ToModule = { readonly kind: 'read'; readonly id: number } | { readonly kind: 'watch' };
@@ -11,8 +12,8 @@ export type FromModule =
   | { readonly kind: 'changed' };
 
 interface ConfigModule {
-  readonly default?: unknown;
-  readonly watch?: (changed: () => void) => unknown;
+  readonly default?: ReadConfig;
+  readonly watch?: WatchConfig;
 }
 
 const post = (message: FromModule): void => parentPort!.postMessage(message);
