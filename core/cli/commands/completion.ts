@@ -70,6 +70,6 @@ function keys(choice: DaemonChoice, map: 'icmap' | 'stats', beginning: string): 
   return withService(
     choice,
     (where) => openCmap({ ...where, map }),
-    (client) => keysBelow(client, beginning),
+    (client) => keysBelow(client, beginning, () => undefined),
   );
 }

@@ -1,9 +1,9 @@
-import { readFileSync } from 'node:fs';
 import { messageOf } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { decodeText } from '../../base/text-encoding.js';
 import type { ConnectOptions } from '../../client/connect.js';
 import { loadNative } from '../../platform/native.js';
+import { MAX_FILE_BYTES, readFileUpTo } from '../../platform/text/read-file.js';
 import type { Threshold } from './condition-events.js';
 import { lineOf, type Warn, type Target } from './events.js';
 import { SyslogTarget } from './line-target.js';
@@ -89,7 +89,7 @@ export async function createNotifier(options: NotifyOptions, dependencies: Notif
 
 function fromFile<T>(path: string, read: (text: string) => T): T {
   try {
-    const text = decodeText(readFileSync(path));
+    const text = decodeText(readFileUpTo(path, MAX_FILE_BYTES));
     if (text.includes('\ufffd')) throw new Error('it is not UTF-8; save it in that encoding');
     return read(text);
   } catch (error) {

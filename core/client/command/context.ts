@@ -72,10 +72,22 @@ interface Closeable {
  * Connects to a service with `open`, runs `work`, and disconnects. Rejects with a CommandError, also on timeout: a request that needs
  * the ring blocks until a ring has formed.
  */
-export async function withService<C extends Closeable, T>(
+export function withService<C extends Closeable, T>(
   choice: DaemonChoice,
   open: (where: ConnectOptions) => Promise<C>,
   work: (client: C) => Promise<T>,
+): Promise<T> {
+  return withManyRequests(choice, open, (client) => work(client));
+}
+
+/** Restarts the timeout. */
+export type Progress = () => void;
+
+/** Like `withService`. The work calls `progress` after each request, so that the timeout limits only the wait for one. */
+export async function withManyRequests<C extends Closeable, T>(
+  choice: DaemonChoice,
+  open: (where: ConnectOptions) => Promise<C>,
+  work: (client: C, progress: Progress) => Promise<T>,
 ): Promise<T> {
   const text =
     `the request timed out after ${timeoutOf(choice) / 1000} s, probably because the daemon is forming a ring: see "chorale status", ` +
@@ -83,7 +95,8 @@ export async function withService<C extends Closeable, T>(
   let timer: NodeJS.Timeout;
   const timeout = new Promise<void>((resolve) => (timer = setTimeout(resolve, timeoutOf(choice))));
   const expire = (): Promise<never> => Promise.reject(failed(text, 'CS_ERR_TIMEOUT'));
-  const result = followService(choice, open, (client) => Promise.race([work(client), timeout.then(expire)]));
+  const progress = (): void => void timer.refresh();
+  const result = followService(choice, open, (client) => Promise.race([work(client, progress), timeout.then(expire)]));
   return result.finally(() => clearTimeout(timer));
 }
 

@@ -1,4 +1,4 @@
-import Table from 'cli-table3';
+import stringWidth from 'string-width';
 import type { Style } from './style.js';
 
 export interface Column {
@@ -10,15 +10,8 @@ export interface Column {
 /** A column of numbers. */
 export const right = (title: string): Column => ({ title, right: true });
 
-const NO_LINES = Object.fromEntries(
-  [
-    ...['top', 'top-mid', 'top-left', 'top-right', 'bottom', 'bottom-mid', 'bottom-left', 'bottom-right'],
-    ...['left', 'left-mid', 'mid', 'mid-mid', 'right', 'right-mid', 'middle'],
-  ].map((name) => [name, '']),
-);
-
 /**
- * Formats a table without borders, so that other programs can cut and sort it. Cells may have colors. Returns no lines if there are no
+ * Formats a table without borders, so that other programs can cut and sort it. Cells may have colors and several lines. Returns no lines if there are no
  * rows.
  */
 export function tableLines(
@@ -28,20 +21,25 @@ export function tableLines(
 ): string[] {
   if (rows.length === 0) return [];
   const columns = titles.map((title): Column => (typeof title === 'string' ? { title } : title));
-  const table = new Table({
-    chars: NO_LINES,
-    colAligns: columns.map(({ right }) => (right ? 'right' : 'left')),
-    style: { head: [], border: [], compact: true, 'padding-left': 0, 'padding-right': 2 },
+  const lines = [columns.map(({ title }) => style.dim(title)), ...rows].flatMap((row) => {
+    const cells = row.map((cell) => cell.split('\n'));
+    const length = Math.max(...cells.map((cell) => cell.length));
+    return Array.from({ length }, (_, line) => cells.map((cell) => cell[line] ?? ''));
   });
-  table.push(
-    columns.map(({ title }) => style.dim(title)),
-    ...rows.map((row) => [...row]),
-  );
-  return table
-    .toString()
-    .split('\n')
-    .map((line) => line.replace(/ +$/, ''));
+  const widths = lines.map((line) => line.map(widthOf));
+  const widest: number[] = [];
+  for (const line of widths) line.forEach((width, at) => (widest[at] = Math.max(width, widest[at] ?? 0)));
+  return lines.map((line, number) => {
+    const padded = line.map((text, at) => {
+      const padding = ' '.repeat(widest[at]! - widths[number]![at]!);
+      return columns[at]?.right ? padding + text : text + padding;
+    });
+    return padded.join('  ').trimEnd();
+  });
 }
+
+/** The library compiles its expressions anew for each text. */
+const widthOf = (text: string): number => (/^[ -~]*$/.test(text) ? text.length : stringWidth(text));
 
 /** A column, with the function that gives an item's cell. */
 export type ColumnOf<Item> = readonly [title: Column | string, cell: (item: Item) => string | number];

@@ -1,4 +1,4 @@
-import { createReadStream } from 'node:fs';
+import { closeSync, createReadStream, fstatSync, openSync, readSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { getBOMEncoding } from '../../base/text-encoding.js';
 import { configBytes, isComment, linesOf } from './decode.js';
@@ -39,10 +39,38 @@ export async function readConfigFile(path: string, maxBytes = MAX_FILE_BYTES): P
   const isInheritedPipe = found.isFIFO() && /^\/(?:dev|proc)\//.test(path);
   if (!found.isFile() && !isInheritedPipe) throw new Error(`it is ${kindOf(found)}, not a file`);
   if (found.size > maxBytes) throw tooLarge(found.size, maxBytes);
-  // `end` is inclusive, so one byte beyond the limit is read.
-  const bytes = Buffer.concat(await createReadStream(path, { end: maxBytes }).toArray());
-  if (bytes.length > maxBytes) throw tooLarge(undefined, maxBytes);
+  const bytes = await readUpTo(createReadStream(path), maxBytes);
   return { bytes: configBytes(bytes), mark: getBOMEncoding(bytes) };
+}
+
+/** Reads a stream to its end. Rejects with a TooLargeError as soon as it exceeds the limit. */
+export async function readUpTo(stream: AsyncIterable<Uint8Array>, maxBytes: number): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of stream) {
+    if ((length += chunk.length) > maxBytes) throw tooLarge(undefined, maxBytes);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+/** Reads a file, a pipe or a device. Throws a TooLargeError or the system's error. */
+export function readFileUpTo(path: string, maxBytes: number): Uint8Array {
+  const file = openSync(path, 'r');
+  try {
+    const { size } = fstatSync(file);
+    if (size > maxBytes) throw tooLarge(size, maxBytes);
+    // A pipe has no size. The pages that stay unused take no memory.
+    const bytes = Buffer.allocUnsafeSlow(maxBytes + 1);
+    for (let length = 0; length <= maxBytes;) {
+      const count = readSync(file, bytes, length, bytes.length - length, null);
+      if (count === 0) return Buffer.from(bytes.subarray(0, length));
+      length += count;
+    }
+    throw tooLarge(undefined, maxBytes);
+  } finally {
+    closeSync(file);
+  }
 }
 
 function kindOf(found: Awaited<ReturnType<typeof stat>>): string {
@@ -51,9 +79,14 @@ function kindOf(found: Awaited<ReturnType<typeof stat>>): string {
   return found.isSocket() ? 'a socket' : 'a device';
 }
 
+export class TooLargeError extends Error {}
+
 /** @param size undefined for a stream that exceeded the limit */
-export function tooLarge(size: number | undefined, maxBytes: number): Error {
-  const megabytes = (bytes: number): number => bytes / 1024 / 1024;
-  const what = size === undefined ? 'is too long' : `has ${megabytes(size).toFixed(1)} MB`;
-  return new Error(`it ${what}, and the limit is ${megabytes(maxBytes)} MB`);
+export function tooLarge(size: number | undefined, maxBytes: number): TooLargeError {
+  const what = size === undefined ? 'is too long' : `has ${sizeText(size, (number) => number.toFixed(1))}`;
+  return new TooLargeError(`it ${what}, and the limit is ${sizeText(maxBytes, String)}`);
+}
+
+function sizeText(bytes: number, format: (number: number) => string): string {
+  return bytes < 2 ** 20 ? `${format(bytes / 2 ** 10)} KB` : `${format(bytes / 2 ** 20)} MB`;
 }

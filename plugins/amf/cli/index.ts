@@ -1,8 +1,12 @@
-import { readFile } from 'node:fs/promises';
 import {
+  CommandError,
+  CommandExit,
+  MAX_FILE_BYTES,
   countOption,
   decodeConfig,
   done,
+  messageOf,
+  readFileUpTo,
   show,
   userName,
   withExamples,
@@ -123,7 +127,7 @@ function addConfiguration(amf: Command, context: CommandContext): void {
       ),
   ).action(async (file: string, options: LoadOptions) => {
     const preview = options.preview ?? options.dryRun;
-    const text = withHostsOfNodes(decodeConfig(await readFile(file)));
+    const text = readText(file);
     const plan = await withService(daemon(), openAmf, async (amf) => {
       const source = await sourceOf(amf, text, file, options, context);
       return amf.perform(preview ? Operations.preview : Operations.configure, source);
@@ -138,7 +142,7 @@ function addConfiguration(amf: Command, context: CommandContext): void {
       .description('Validates a configuration and reports an error with its line number.')
       .argument('<file>', 'openais\'s amf.conf, JSON, or a corosync.conf with a section "amf"'),
   ).action(async (file: string, json: JsonOption) => {
-    const { applications, nodes } = checkConfiguration(withHostsOfNodes(decodeConfig(await readFile(file))), file);
+    const { applications, nodes } = checkConfiguration(readText(file), file);
     const groups = applications.flatMap((one) => one.groups);
     const units = groups.flatMap((one) => one.units);
     const counts = {
@@ -231,4 +235,12 @@ async function probeElsewhere(
   if (!current.hasQuorum) return 'this node has no quorum';
   await retried(() => assertInactiveElsewhere(amf, current, text, file, isDryRun));
   return undefined;
+}
+
+function readText(file: string): string {
+  try {
+    return withHostsOfNodes(decodeConfig(readFileUpTo(file, MAX_FILE_BYTES)));
+  } catch (error) {
+    throw new CommandError(CommandExit.FAILED, `${file} cannot be read: ${messageOf(error)}`);
+  }
 }

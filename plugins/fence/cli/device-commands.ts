@@ -1,5 +1,3 @@
-import { readFile } from 'node:fs/promises';
-import { buffer } from 'node:stream/consumers';
 import {
   CommandError,
   CommandExit,
@@ -9,6 +7,9 @@ import {
   printable,
   withControl,
   withJson,
+  MAX_FILE_BYTES,
+  readFileUpTo,
+  readUpTo,
   withService,
   type Command,
   type CommandContext,
@@ -224,7 +225,9 @@ function checkedValue(key: string, value: string): string {
 async function readPassword({ io }: CommandContext, file: string): Promise<string> {
   if (file === '-' && io.stdin.isTTY) throw usage('a terminal would show the password: use a pipe or a file');
   try {
-    const text = decodeText(await (file === '-' ? buffer(io.stdin) : readFile(file)));
+    const text = decodeText(
+      file === '-' ? await readUpTo(io.stdin, MAX_FILE_BYTES) : readFileUpTo(file, MAX_FILE_BYTES),
+    );
     if (text.includes('\ufffd')) throw new Error('it is not UTF-8; save it in that encoding');
     // Editors add line ends.
     return text.replace(/[\r\n]+$/, '');

@@ -16,7 +16,7 @@ const failure = (act: () => unknown): string => {
   }
   return 'nothing';
 };
-const read = (text: string) => readKeyFile('-', Readable.from([text]));
+const read = (text: string) => readKeyFile('-', Readable.from([Buffer.from(text)]));
 
 describe('cli: values of cmap keys', () => {
   it('take every number that their type has, and none beyond', () => {
@@ -108,7 +108,10 @@ describe('cli: key files', () => {
         yield { key: `${prefix}2` };
       },
     } as unknown as CmapClient;
-    expect(await loadKeys(client, await read('b u8 1\n^^x.\na u8 2\n'))).to.deep.equal({ set: 2, deleted: 2 });
+    expect(await loadKeys(client, await read('b u8 1\n^^x.\na u8 2\n'), () => undefined)).to.deep.equal({
+      set: 2,
+      deleted: 2,
+    });
     expect(calls).to.deep.equal(['set b', 'delete x.1', 'delete x.2', 'set a']);
   });
 });

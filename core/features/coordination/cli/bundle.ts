@@ -1,5 +1,4 @@
 import { spawnSync } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type * as Esbuild from 'esbuild';
@@ -7,6 +6,7 @@ import { attempt, messageOf } from '../../../base/errors.js';
 import { failed } from '../../../client/command/context.js';
 import { REQUIRE } from '../../../platform/bundle-file.js';
 import { findEsbuild } from '../../../platform/esbuild.js';
+import { readFileUpTo } from '../../../platform/text/read-file.js';
 import { MAX_BUNDLE_BYTES } from '../../../client/protocol/deployment.js';
 
 export interface Bundle {
@@ -19,6 +19,8 @@ export interface Bundle {
   readonly fileUses: readonly string[];
 }
 
+/** A source may exceed the limit of a bundle, which lacks its comments and its unused code. */
+const MAX_SOURCE_BYTES = 4 * MAX_BUNDLE_BYTES;
 const MAX_MESSAGES = 10;
 const OWN_PLACE = /\bimport\.meta\.(?:url|dirname|filename|resolve)\b|(?<![\w$.'"])__(?:dirname|filename)\b/;
 /** Code that tests for the name first, as undici does, is prepared for a bundle. */
@@ -27,9 +29,12 @@ const GUARDED_USE = /\btypeof (__(?:dirname|filename)) (?:!==? ['"]undefined['"]
 /** Bundles a service with its dependencies, for tests, `chorale dev` and deployments alike. Rejects with a CommandError. */
 export async function bundleService(named: string): Promise<Bundle> {
   const file = resolve(named);
-  const text = await readFile(file, 'utf8').catch((error: unknown) => {
+  let text: string;
+  try {
+    text = Buffer.from(readFileUpTo(file, MAX_SOURCE_BYTES)).toString();
+  } catch (error) {
     throw failed(`${named} cannot be read: ${messageOf(error)}`);
-  });
+  }
   const esbuild = findEsbuild(file);
   return esbuild === undefined ? withoutBundler(file, text) : build(esbuild, file);
 }

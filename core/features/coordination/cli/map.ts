@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { plainJson } from '../../../base/plain-json.js';
+import { TooLargeError, readUpTo } from '../../../platform/text/read-file.js';
 import type { MapEntry, Value } from '../client/index.js';
 import { MAX_VALUE_BYTES } from '../protocol/values.js';
 import type { CommandContext, CommandFamily, CommandIo } from '../../../client/command/command-io.js';
@@ -131,17 +132,11 @@ function addWriting(map: Command, { io, daemon }: CommandContext): void {
     });
 }
 
-export async function readInput({ stdin }: CommandIo): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = [];
-  let length = 0;
-  for await (const chunk of stdin) {
-    chunks.push(chunk);
-    length += chunk.length;
-    if (length > MAX_VALUE_BYTES) {
-      throw failed('the input is larger than the limit of 1 MiB for a value: split it', 'LIMIT_EXCEEDED');
-    }
-  }
-  return Buffer.concat(chunks);
+export function readInput({ stdin }: CommandIo): Promise<Uint8Array> {
+  return readUpTo(stdin, MAX_VALUE_BYTES).catch((error: unknown) => {
+    if (!(error instanceof TooLargeError)) throw error;
+    throw failed('the input is larger than the limit of 1 MiB for a value: split it', 'LIMIT_EXCEEDED');
+  });
 }
 
 function valueOf(bytes: Uint8Array, type: InputType): unknown {

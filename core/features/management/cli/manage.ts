@@ -4,6 +4,7 @@ import { printable } from '../../../base/printable.js';
 import { ControlClient } from '../../../client/control-client.js';
 import { MAX_MANAGED_BYTES } from '../../../daemon/config/managed.js';
 import { namedFile, readStream } from '../../../platform/named-file.js';
+import { TooLargeError, readUpTo } from '../../../platform/text/read-file.js';
 import { refusalOf } from '../../../client/protocol/refusals.js';
 import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
 import {
@@ -130,20 +131,12 @@ function differenceLine(difference: PushDifference): string {
 }
 
 async function readEdited(file: string): Promise<Buffer> {
-  const chunks: Uint8Array[] = [];
   try {
-    let size = 0;
-    for await (const chunk of readStream(namedFile(file, 0))) {
-      chunks.push(chunk);
-      if ((size += chunk.length) > MAX_MANAGED_BYTES) break;
-    }
+    return Buffer.from(await readUpTo(readStream(namedFile(file, 0)), MAX_MANAGED_BYTES));
   } catch (error) {
-    throw failed(`${file} cannot be read: ${messageOf(error)}`);
-  }
-  const bytes = Buffer.concat(chunks);
-  if (bytes.length > MAX_MANAGED_BYTES)
+    if (!(error instanceof TooLargeError)) throw failed(`${file} cannot be read: ${messageOf(error)}`);
     throw failed(`${file} has more than the ${MAX_MANAGED_BYTES} bytes of a managed file: shorten it`);
-  return bytes;
+  }
 }
 
 /** The daemon waits for a catch-up or a handover for as long as that takes, so only --timeout limits a change. */

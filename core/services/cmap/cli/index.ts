@@ -5,7 +5,14 @@ import { loadKeys, readKeyFile } from './load.js';
 import { allowPrefixes, removeKeys } from './remove.js';
 import { checkKeyType, inputOf, KEY_TYPES } from './input.js';
 import { watchKeys, type WatchOptions } from './watch.js';
-import { failed, followService, usage, withService, type CommandError } from '../../../client/command/context.js';
+import {
+  failed,
+  followService,
+  usage,
+  withManyRequests,
+  withService,
+  type CommandError,
+} from '../../../client/command/context.js';
 import { countOption, done, show, withJson, type JsonOption } from '../../../client/command/options.js';
 import type { CommandContext, CommandFamily } from '../../../client/command/command-io.js';
 
@@ -54,7 +61,7 @@ function addReading(cmap: Command, context: CommandContext): void {
       .argument('<key...>', KEY)
       .option('-q, --quiet', 'print only the value'),
   ).action(async (keys: string[], options: ReadOptions & { quiet?: true }) => {
-    await withService(daemon(), opener(options), async (client) => {
+    await withManyRequests(daemon(), opener(options), async (client, progress) => {
       const found: unknown[] = [];
       const missing: string[] = [];
       for (const key of keys) {
@@ -62,6 +69,7 @@ function addReading(cmap: Command, context: CommandContext): void {
         if (entry === undefined) missing.push(key);
         else if (options.json) found.push(entryJson(key, entry));
         else io.out(options.quiet ? valueText(entry) : entryLine(key, entry, options.binary === true));
+        progress();
       }
       if (options.json) show(io, options, found, () => '');
       if (missing.length > 0) throw noKey(missing, options);
@@ -105,9 +113,9 @@ function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
       .option('-p, --prefix', 'treat each key as a prefix')
       .option('--force', FORCE),
   ).action(async (keys: string[], { prefix, force, ...json }: JsonOption & { prefix?: true; force?: true }) => {
-    const deleted = await withService(daemon(), openCmap, async (client) => {
-      if (prefix) await allowPrefixes(client, keys, { force });
-      return removeKeys(client, keys, prefix === true);
+    const deleted = await withManyRequests(daemon(), openCmap, async (client, progress) => {
+      if (prefix) await allowPrefixes(client, keys, { force }, progress);
+      return removeKeys(client, keys, prefix === true, progress);
     });
     const text = deleted.length === 1 ? `${deleted[0]!} is deleted` : `${deleted.length} keys are deleted`;
     done(io, json, text, { keys: deleted });
@@ -125,10 +133,10 @@ function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
       .option('--force', FORCE),
   ).action(async (file: string, { force, ...json }: JsonOption & { force?: true }) => {
     const commands = await readKeyFile(file, io.stdin);
-    const counts = await withService(daemon(), openCmap, async (client) => {
+    const counts = await withManyRequests(daemon(), openCmap, async (client, progress) => {
       const prefixes = commands.flatMap((one) => (one.kind === 'delete' && one.prefix ? one.key : []));
-      await allowPrefixes(client, prefixes, { force });
-      return loadKeys(client, commands);
+      await allowPrefixes(client, prefixes, { force }, progress);
+      return loadKeys(client, commands, progress);
     });
     done(io, json, `${counts.set} keys are set, ${counts.deleted} deleted`, { ...counts });
   });
@@ -157,12 +165,13 @@ function addStatistics(cmap: Command, context: CommandContext): void {
 }
 
 async function list(prefixes: readonly string[], options: ReadOptions, { io, daemon }: CommandContext): Promise<void> {
-  await withService(daemon(), opener(options), async (client) => {
+  await withManyRequests(daemon(), opener(options), async (client, progress) => {
     const entries: unknown[] = [];
     for (const prefix of prefixes.length > 0 ? prefixes : ['']) {
       for await (const [key, entry] of client.entries(prefix)) {
         if (options.json) entries.push(entryJson(key, entry));
         else io.out(entryLine(key, entry, options.binary === true));
+        progress();
       }
     }
     if (options.json) show(io, options, entries, () => '');

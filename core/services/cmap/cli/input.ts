@@ -1,8 +1,8 @@
-import { readFile } from 'node:fs/promises';
-import { buffer } from 'node:stream/consumers';
 import type { CmapInput, CmapTypeName } from '../client/index.js';
 import { typeOfKey } from '../../../base/directives/cmap-keys.js';
 import { usage } from '../../../client/command/context.js';
+import { readFileUpTo, readUpTo } from '../../../platform/text/read-file.js';
+import { VALUE_LIMIT } from '../protocol.js';
 import { LONG } from './entries.js';
 
 /** Type names accepted on the command line. */
@@ -18,7 +18,7 @@ export async function inputOf(typeText: string, text: string, stdin: AsyncIterab
   const type = LONG[typeText] ?? typeText;
   if (type !== 'binary') return plainInput(typeText, text);
   try {
-    return { type, value: text === '-' ? await buffer(stdin) : await readFile(text) };
+    return { type, value: text === '-' ? await readUpTo(stdin, VALUE_LIMIT) : readFileUpTo(text, VALUE_LIMIT) };
   } catch (error) {
     throw usage(
       `the value cannot be read: ${(error as Error).message}. Name a file that holds it, or - for standard input`,

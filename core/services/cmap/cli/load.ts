@@ -1,9 +1,8 @@
-import { buffer } from 'node:stream/consumers';
 import type { CmapClient } from '../client/index.js';
 import { configBytes, isComment, linesOf } from '../../../platform/text/decode.js';
-import { readConfigFile } from '../../../platform/text/read-file.js';
+import { MAX_FILE_BYTES, readConfigFile, readUpTo } from '../../../platform/text/read-file.js';
 import { firstInvisible } from '../../../platform/text/invisible.js';
-import { CommandError, failed, usage } from '../../../client/command/context.js';
+import { CommandError, failed, usage, type Progress } from '../../../client/command/context.js';
 import { checkKeyType, plainInput, type TypedInput } from './input.js';
 import { removeKeys } from './remove.js';
 
@@ -16,7 +15,7 @@ export type KeyCommand =
 export async function readKeyFile(file: string, stdin: AsyncIterable<Uint8Array>): Promise<KeyCommand[]> {
   let bytes: Buffer;
   try {
-    bytes = file === '-' ? configBytes(await buffer(stdin)) : (await readConfigFile(file)).bytes;
+    bytes = file === '-' ? configBytes(await readUpTo(stdin, MAX_FILE_BYTES)) : (await readConfigFile(file)).bytes;
   } catch (error) {
     const text = `${file} cannot be read: ${(error as Error).message}. Name a file that can be read, or -`;
     throw failed(text);
@@ -34,14 +33,16 @@ export async function readKeyFile(file: string, stdin: AsyncIterable<Uint8Array>
 export async function loadKeys(
   client: CmapClient,
   commands: readonly KeyCommand[],
+  progress: Progress,
 ): Promise<{ readonly set: number; readonly deleted: number }> {
   let set = 0;
   let deleted = 0;
   for (const command of commands) {
     if (command.kind === 'set') {
       await client.set(command.key, command.input.type, command.input.value);
+      progress();
       set++;
-    } else deleted += (await removeKeys(client, [command.key], command.prefix)).length;
+    } else deleted += (await removeKeys(client, [command.key], command.prefix, progress)).length;
   }
   return { set, deleted };
 }

@@ -36,8 +36,7 @@ export const cpgFamily: CommandFamily = (program, { io, daemon }) => {
       .argument('[text...]', 'one message per argument (default: one per line of standard input)')
       .option('--safe', 'safe delivery: deliver a message only when every node has received it'),
   ).action(async (group: string, texts: string[], { safe, json }: JsonOption & { safe?: true }) => {
-    const messages = texts.length > 0 ? texts : await linesOf(io.stdin);
-    await send(daemon(), group, messages, safe === true);
-    if (json) show(io, { json }, { done: true, group, messages: messages.length }, () => '');
+    const messages = await send(daemon(), group, texts.length > 0 ? texts : linesOf(io.stdin), safe === true);
+    if (json) show(io, { json }, { done: true, group, messages }, () => '');
   });
 };
