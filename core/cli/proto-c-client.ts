@@ -1,8 +1,10 @@
+import type { Scope } from './proto-names.js';
 import type { RpcDeclaration, ServiceDeclaration } from './proto-service.js';
 import { snakeCase } from './proto-source.js';
 
+/** A compiler warns of a comment's start and of a trigraph in a comment. */
 export function cComment(text: string | null | undefined, indent = ''): string[] {
-  return text ? [`${indent}/* ${text.replace(/\s+/g, ' ').replaceAll('*/', '* /')} */`] : [];
+  return text ? [`${indent}/* ${text.replace(/\s+/g, ' ').replace(/\*(?=\/)|\/(?=\*)|\?(?=\?)/g, '$& ')} */`] : [];
 }
 
 /** The functions of a service's C client, on the runtime in native/ais/rpc. `taken` has the other global names of the file. */
@@ -10,6 +12,7 @@ export function cClient(
   service: ServiceDeclaration,
   prefix: string,
   taken: readonly string[],
+  globals: Scope,
 ): { declarations: string[]; definitions: string[] } {
   const connect = `${prefix}_connect`;
   const functions = [
@@ -23,7 +26,8 @@ export function cClient(
       .filter(({ isForClients }) => isForClients)
       .map((rpc) => {
         const name = `${prefix}_${snakeCase(rpc.name)}`;
-        return functionOf(rpc, service.name, prefix, [connect, ...taken].includes(name) ? `${name}_` : name);
+        const free = name === connect || taken.includes(name) ? `${name}_` : name;
+        return functionOf(rpc, service.name, prefix, globals.take(free, `rpc ${rpc.name}`));
       }),
   ];
   return {

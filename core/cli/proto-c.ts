@@ -1,7 +1,8 @@
 import protobuf from 'protobufjs';
 import { cClient, cComment } from './proto-c-client.js';
+import { Scope, nameInC, nameInCpp } from './proto-names.js';
 import { serviceOf } from './proto-service.js';
-import { ProtoError, fieldsOf, isUnpacked, parseProto, rivalsOf, snakeCase } from './proto-source.js';
+import { ProtoError, fieldsOf, hasRivals, isUnpacked, parseProto, snakeCase } from './proto-source.js';
 
 /** The C type of each scalar, and its wire kind in `native/ais/src/proto.h`. */
 const SCALARS: Readonly<Record<string, readonly [type: string, kind: string]>> = {
@@ -22,14 +23,8 @@ const SCALARS: Readonly<Record<string, readonly [type: string, kind: string]>> =
   bytes: ['struct proto_bytes', 'BYTES'],
 };
 
-/** Fields with these names get an underscore. */
-const RESERVED = new Set(
-  (
-    'alignas alignof auto bool break case char const constexpr continue default do double else enum extern false float for ' +
-    'goto if inline int long nullptr register restrict return short signed sizeof static struct switch true typedef typeof ' +
-    'union unsigned void volatile while asm errno linux unix'
-  ).split(' '),
-);
+/** The runtime's tables have offsets of 16 bits, and a field takes up to 16 bytes. */
+const MAX_FIELDS = 4000;
 
 export interface CFiles {
   readonly header: string;
@@ -52,10 +47,23 @@ export function generateC(
   const parsed = parseProto(proto, fileName, { keepCase: true, directories });
   const { types, enums } = parsed;
   const service = serviceOf(parsed, fileName);
-  const tables = types.flatMap(({ name }) => ['type', 'fields'].map((end) => `${prefix}_${snakeCase(name)}_${end}`));
-  const client = service && cClient(service, prefix, tables);
+  if (service?.hasSessions)
+    throw new ProtoError(
+      `${fileName}: a SessionEngine has no client in C; use a DurableEngine, with ordered and local rpcs`,
+    );
   const made = `/* Generated from ${fileName} by "chorale proto --c". Do not edit. */`;
   const guard = `${prefix.toUpperCase()}_MESSAGES_H`;
+  const [tags, globals] = [new Scope('C', fileName), new Scope('C', fileName)];
+  globals.take(guard, 'the header');
+  for (const { name } of types) tags.take(`${prefix}_${snakeCase(name)}`, `message ${name}`);
+  for (const { name, values } of enums) {
+    const tag = tags.take(`${prefix}_${snakeCase(name)}`, `enum ${name}`);
+    for (const value of Object.keys(values)) globals.take(`${tag.toUpperCase()}_${value}`, `${name}.${value}`);
+  }
+  const tables = types.flatMap(({ name }) =>
+    ['type', 'fields'].map((end) => globals.take(`${prefix}_${snakeCase(name)}_${end}`, `message ${name}`)),
+  );
+  const client = service && cClient(service, prefix, tables, globals);
   const structures = types.map((type) => structure(type, prefix, fileName));
   return {
     header: [
@@ -90,7 +98,10 @@ function enumeration(declared: protobuf.Enum, prefix: string): string[] {
 
 function structure(type: protobuf.Type, prefix: string, fileName: string): { declaration: string[]; table: string[] } {
   const name = `${prefix}_${snakeCase(type.name)}`;
-  const fields = fieldsOf(type, fileName).map((field) => describe(field, prefix, name));
+  if (type.fieldsArray.length > MAX_FIELDS)
+    throw new ProtoError(`${fileName}: in C, message ${type.name} can have at most ${MAX_FIELDS} fields; split it`);
+  const scope = new Scope('C', fileName);
+  const fields = fieldsOf(type, fileName).map((field) => describe(field, prefix, name, scope));
   // C does not allow an empty structure.
   const members = fields.length === 0 ? ['    char nothing;'] : fields.flatMap(({ members: lines }) => lines);
   const list = `${name}_fields`;
@@ -112,26 +123,32 @@ function structure(type: protobuf.Type, prefix: string, fileName: string): { dec
 }
 
 /** A field's members in its structure, and its row in that structure's table. */
-function describe(field: protobuf.Field, prefix: string, structureName: string): { members: string[]; row: string } {
-  const name = RESERVED.has(field.name) ? `${field.name}_` : field.name;
+function describe(
+  field: protobuf.Field,
+  prefix: string,
+  structureName: string,
+  scope: Scope,
+): { members: string[]; row: string } {
+  const owner = `field ${field.parent!.name}.${field.name}`;
+  const [name, inCpp] = [scope.take(nameInC(field.name), owner), nameInCpp(field.name)];
   const { type, kind, table } = typeOf(field, prefix);
   // Absent bytes and messages are null pointers.
   const hasPresence = field.partOf !== null && !field.repeated && kind !== 'MESSAGE' && kind !== 'BYTES';
-  const one = kind === 'MESSAGE' ? `const ${type} *${name};` : `${type} ${name};`;
-  const declared = field.repeated ? `struct { const ${type} *items; size_t count; } ${name};` : one;
+  if (hasPresence) scope.take(`has_${field.name}`, `the flag of ${owner}`);
+  const one = kind === 'MESSAGE' ? `const ${type} *` : `${type} `;
+  const start = `    ${field.repeated ? `struct { const ${type} *items; size_t count; } ` : one}`;
+  const declared =
+    inCpp === name
+      ? [`${start}${name};`]
+      : ['#ifdef __cplusplus', `${start}${scope.take(inCpp, owner)};`, '#else', `${start}${name};`, '#endif'];
   const isOptional = field.partOf !== null && kind === 'BYTES';
 
   const place = (member: string): string => `offsetof(struct ${structureName}, ${member})`;
   const presence = hasPresence ? place(`has_${field.name}`) : isOptional ? 'PROTO_POINTER' : 'PROTO_ALWAYS';
-  const oneof =
-    rivalsOf(field).length === 0 ? 0 : 1 + (field.parent as protobuf.Type).oneofsArray.indexOf(field.partOf!);
+  const oneof = hasRivals(field) ? 1 + (field.parent as protobuf.Type).oneofsArray.indexOf(field.partOf!) : 0;
   const traits = `${oneof}, ${isUnpacked(field)}, ${field.type === 'string'}`;
   return {
-    members: [
-      ...cComment(field.comment, '    '),
-      ...(hasPresence ? [`    bool has_${field.name};`] : []),
-      `    ${declared}`,
-    ],
+    members: [...cComment(field.comment, '    '), ...(hasPresence ? [`    bool has_${field.name};`] : []), ...declared],
     row: `{${field.id}, PROTO_${kind}, ${String(field.repeated)}, ${place(name)}, ${presence}, ${table}, ${traits}}`,
   };
 }

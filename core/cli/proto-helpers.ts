@@ -84,7 +84,8 @@ function toBytes(value: unknown, what: string): Uint8Array {
   ['halves.set', 'const halves = new DataView(new ArrayBuffer(8));\n'],
   [
     'putWide(',
-    `const [MIN_WIDE, MAX_WIDE] = [-(2n ** 63n), 2n ** 64n - 1n];
+    `const MIN_WIDE = -(2n ** 63n);
+const MAX_WIDE = 2n ** 64n - 1n;
 
 function putWide(writer: protobuf.Writer, value: bigint): void {
   if (value < MIN_WIDE || value > MAX_WIDE) throw new RangeError(\`\${value} has more than 64 bits\`);
@@ -160,6 +161,11 @@ function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Rea
 `,
   ],
 ];
+
+/** The names that the helpers declare. */
+export const HELPER_NAMES = HELPERS.flatMap(([, code]) =>
+  Array.from(code.matchAll(/^(?:function|const) (\w+)/gm), ([, name]) => name!),
+);
 
 const GLOBALS = 'ArrayBuffer DataView Error Number Object RangeError String TextEncoder TypeError'.split(' ');
 

@@ -1,15 +1,20 @@
 import type protobuf from 'protobufjs';
 import { USER_SERVICE_IDS_TEXT, isThirdPartyId } from '../base/service-table.js';
 import { DESCRIBE } from '../client/protocol/rpc.js';
+import { FIRST_PART_ID } from '../client/protocol/sessions.js';
 import { ProtoError, snakeCase, type ProtoSource } from './proto-source.js';
 
-/** By the name of the option in chorale.proto: the function of `chorale/sdk/library` that declares such an operation. */
+/** By the name of the option in chorale.proto: the function of the SDK that declares such an operation. */
 const KINDS: Readonly<Record<string, { readonly factory: string; readonly isForClients: boolean }>> = {
   ordered: { factory: 'ordered', isForClients: true },
   local: { factory: 'local', isForClients: true },
   command: { factory: 'command', isForClients: false },
   direct: { factory: 'direct', isForClients: false },
+  change: { factory: 'change', isForClients: true },
+  read: { factory: 'read', isForClients: true },
+  query: { factory: 'query', isForClients: true },
 };
+const OF_SESSIONS = ['change', 'read', 'query'];
 
 export interface RpcDeclaration {
   /** With a capital first. */
@@ -33,6 +38,8 @@ export interface ServiceDeclaration {
   readonly id: number;
   readonly name: string;
   readonly schema: object;
+  /** It is the service of a `SessionEngine`. */
+  readonly hasSessions: boolean;
   readonly rpcs: readonly RpcDeclaration[];
 }
 
@@ -58,7 +65,14 @@ export function serviceOf({ service, types, enums }: ProtoSource, fileName: stri
     if (first !== rpc)
       throw bad(`has the rpcs ${first.name} and ${rpc.name} with the same ${shared}; change the newer one`);
   }
-  return { title, comment, id, name, schema, rpcs };
+  const [ofSessions, ofOthers] = [true, false].map((is) =>
+    rpcs.find((rpc) => OF_SESSIONS.includes(rpc.factory) === is),
+  );
+  if (ofSessions && ofOthers)
+    throw bad(
+      `has the rpc ${ofSessions.name} for a SessionEngine, and ${ofOthers.name} for another engine; change the kind of one`,
+    );
+  return { title, comment, id, name, schema, hasSessions: ofSessions !== undefined, rpcs };
 }
 
 function rpcOf(method: protobuf.Method, fileName: string): RpcDeclaration {
@@ -77,9 +91,12 @@ function rpcOf(method: protobuf.Method, fileName: string): RpcDeclaration {
   if (isStream && !kind.isForClients) throw bad('returns a stream, which only a client can receive');
   if (!kind.isForClients && method.resolvedResponseType!.fieldsArray.length > 0)
     throw bad(`is sent by a node, which gets no reply; let it return google.protobuf.Empty`);
+  const hasSessions = OF_SESSIONS.includes(option);
+  if (isStream && hasSessions) throw bad('returns a stream, which a SessionEngine does not have; send notices instead');
   // Event 0 is the completion of a call.
-  if (!isWholeBelow(id, DESCRIBE.id) || (isStream && id === 0))
-    throw bad(`has the number ${String(id)}; give one from ${isStream ? 1 : 0} to ${DESCRIBE.id - 1}`);
+  const least = hasSessions ? FIRST_PART_ID : Number(isStream);
+  if (!isWholeBelow(id, DESCRIBE.id) || id < least)
+    throw bad(`has the number ${String(id)}; give one from ${least} to ${DESCRIBE.id - 1}`);
   return {
     name: method.name[0]!.toUpperCase() + method.name.slice(1),
     comment: method.comment,

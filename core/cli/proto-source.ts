@@ -1,7 +1,9 @@
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import protobuf from 'protobufjs';
+import { messageOf } from '../base/errors.js';
 import { decodeText } from '../base/text-encoding.js';
+import { MAX_FILE_BYTES, readFileUpTo } from '../platform/text/read-file.js';
 
 /** The generator cannot use a .proto file. The message gives the location and the remedy. */
 export class ProtoError extends Error {
@@ -55,12 +57,39 @@ export function parseProto(proto: string, fileName: string, options: ProtoOption
   } catch (error) {
     throw new ProtoError(`${fileName}: ${(error as Error).message}`);
   }
-  const twice = Array.from(used, ({ name }) => name).find((name, index, names) => names.indexOf(name) !== index);
-  if (twice !== undefined)
-    throw new ProtoError(`${fileName}: ${twice} is declared twice; names are global, rename one`);
   const types = [...used].filter((one) => one instanceof protobuf.Type);
   if (types.length === 0) throw new ProtoError(`${fileName}: the file declares no message`);
+  qualifyNames([...used]);
+  const byName = new Map(Array.from(used, (one) => [one.name, one]));
+  const twice = [...used].find((one) => byName.get(one.name) !== one);
+  if (twice !== undefined)
+    throw new ProtoError(`${fileName}: two declarations need the name ${twice.name}; rename one`);
   return { types, enums: [...used].filter((one) => one instanceof protobuf.Enum), service };
+}
+
+/** The generated code has one scope. So a name that several declarations have is prefixed with those of their messages or packages. */
+function qualifyNames(declarations: readonly Declaration[]): void {
+  const counts = new Map<string, number>();
+  for (const { name } of declarations) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const pathOf = ({ parent, name }: protobuf.ReflectionObject): string[] => (parent ? [...pathOf(parent), name] : []);
+  const packageOfFile = pathOf(declarations[0]!.parent!);
+  const renamed = declarations
+    .filter(({ name }) => counts.get(name)! > 1)
+    .map((one) => {
+      const path = pathOf(one);
+      const isOwn = packageOfFile.every((name, at) => name === path[at]);
+      return [one, path.slice(isOwn ? packageOfFile.length : 0).join('_')] as const;
+    });
+  for (const [one, name] of renamed) one.name = name;
+}
+
+/** Throws a ProtoError. */
+export function readProto(file: string): string {
+  try {
+    return decodeText(readFileUpTo(file, MAX_FILE_BYTES));
+  } catch (cause) {
+    throw new ProtoError(`${file} cannot be read: ${messageOf(cause)}; name a .proto file`, { cause });
+  }
 }
 
 /** The message with the `key` and the `value`, if the field is a map. */
@@ -73,7 +102,24 @@ function parseInto(root: protobuf.Root, proto: string, { keepCase = false }: Pro
   // The first comment would reach to the end of the file.
   if (/\/\/[^\n\r]*\r[^\n\r]/.test(proto) && !proto.includes('\n'))
     throw new Error('the lines end with a carriage return alone; save the file with Unix line endings');
-  return protobuf.parse(proto, root, { alternateCommentMode: true, keepCase }).imports ?? [];
+  return inLinearTime(() => protobuf.parse(proto, root, { alternateCommentMode: true, keepCase })).imports ?? [];
+}
+
+/** protobufjs rebuilds a message's index of numbers for each field that it adds. During `work`, it extends that index instead. */
+function inLinearTime<T>(work: () => T): T {
+  const { prototype } = protobuf.Type;
+  const add = Reflect.get(prototype, 'add');
+  prototype.add = function (this: protobuf.Type, added) {
+    const index = this.fieldsById;
+    add.call(this, added);
+    if (added instanceof protobuf.Field && this.fields[added.name] === added) index[added.id] = added;
+    return Object.assign(this, { _fieldsById: index });
+  };
+  try {
+    return work();
+  } finally {
+    prototype.add = add;
+  }
 }
 
 function findFile(name: string, directories: readonly string[]): string | undefined {
@@ -96,7 +142,7 @@ function addImports(root: protobuf.Root, names: string[], options: ProtoOptions,
         root.define('google.protobuf').addJSON(Object(wellKnown).nested.google.nested.protobuf.nested);
         continue;
       }
-      const imports = parseInto(root, decodeText(readFileSync(file)), options);
+      const imports = parseInto(root, readProto(file), options);
       addImports(root, imports, { ...options, directories: [dirname(file), ...directories] }, seen);
     } catch (cause) {
       throw new Error(`${name}: ${(cause as Error).message}`, { cause });
@@ -142,9 +188,9 @@ export function fieldsOf(type: protobuf.Type, fileName: string): protobuf.Field[
   return fields;
 }
 
-/** The other members of a field's oneof. */
-export function rivalsOf(field: protobuf.Field): protobuf.Field[] {
-  return field.partOf?.fieldsArray.filter((other) => other !== field) ?? [];
+/** Whether a field is in a oneof with others. An `optional` field is alone in one. */
+export function hasRivals(field: protobuf.Field | undefined): boolean {
+  return (field?.partOf?.fieldsArray.length ?? 0) > 1;
 }
 
 /** Whether a list of numbers is written as one field for each. */

@@ -1,8 +1,9 @@
 import protobuf from 'protobufjs';
 import { avoiding, comment, helpers } from './proto-helpers.js';
+import { Scope, renameForTypeScript } from './proto-names.js';
 import { serviceOf } from './proto-service.js';
-import { fieldsOf, isUnpacked, mapEntryOf, parseProto, rivalsOf } from './proto-source.js';
-import { serviceCode } from './proto-client.js';
+import { fieldsOf, hasRivals, isUnpacked, mapEntryOf, parseProto } from './proto-source.js';
+import { importOf, serviceCode } from './proto-client.js';
 
 interface Scalar {
   readonly wire: 0 | 1 | 2 | 5;
@@ -70,20 +71,22 @@ export function generateCodec(
 ): string {
   const source = parseProto(proto, fileName, { directories });
   const { types, enums } = source;
+  renameForTypeScript(source, fileName);
   const service = serviceOf(source, fileName);
+  const withBytes = holdersOfBytes(types);
   const code = [
     `// Generated from ${fileName} by "chorale proto". Do not edit.`,
     "import protobuf from 'protobufjs/minimal.js';",
-    ...(service === undefined ? [] : ["import * as $chorale from 'chorale/sdk/library';"]),
+    ...(service === undefined ? [] : [importOf(service)]),
     '',
     ...enums.flatMap(enumeration),
-    ...types.flatMap((type) => message(type, fileName, isStrict)),
+    ...types.flatMap((type) => message(type, fileName, isStrict, withBytes.has(type))),
   ].join('\n');
   // A helper may need another.
   const shared = helpers(code + helpers(code));
   const names = [...types, ...enums, ...(source.service ? [source.service.declared] : [])];
   const rest = names.reduce((text, { name }) => avoiding(name, text), shared);
-  return `${code}\n${rest}${service === undefined ? '' : serviceCode(service)}`;
+  return `${code}\n${rest}${service === undefined ? '' : serviceCode(service, new Scope('TypeScript', fileName))}`;
 }
 
 function enumeration(declared: protobuf.Enum): string[] {
@@ -101,7 +104,7 @@ function enumeration(declared: protobuf.Enum): string[] {
   ];
 }
 
-function message(type: protobuf.Type, fileName: string, isStrict: boolean): string[] {
+function message(type: protobuf.Type, fileName: string, isStrict: boolean, holdsBytes: boolean): string[] {
   const { name } = type;
   if (type.fieldsArray.length === 0) return emptyMessage(type);
   const fields = fieldsOf(type, fileName).map((field) => describeField(field, isStrict));
@@ -111,17 +114,33 @@ function message(type: protobuf.Type, fileName: string, isStrict: boolean): stri
     ...fields.flatMap((field) => [...comment(field.comment, '  '), `  ${field.declaration};`]),
     '}',
     '',
-    ...codecOf(type, fields),
+    ...codecOf(name, fields, holdsBytes),
     '',
     ...writeFunction(name, fields),
     ...readFunction(name, fields),
+    ...type.oneofsArray.filter(({ fieldsArray }) => hasRivals(fieldsArray[0])).flatMap(clearFunction),
+  ];
+}
+
+/** No name in a .proto file has a `$`, so none collides with that of a function. */
+const clearerOf = ({ parent, name }: protobuf.OneOf): string => `clear$${parent!.name}$${name}`;
+
+/** Removes all members of a oneof but `kept`, which is a field's number. */
+function clearFunction(oneof: protobuf.OneOf): string[] {
+  return [
+    `function ${clearerOf(oneof)}(message: ${oneof.parent!.name}, kept: number): void {`,
+    ...oneof.fieldsArray.map(
+      ({ id, name }) => `  if (kept !== ${id} && message.${name} !== undefined) delete message.${name};`,
+    ),
+    '}',
+    '',
   ];
 }
 
 /** A message without fields must still skip the fields of a newer version. A second occurrence is merged into the `earlier` one. */
 function readFunction(name: string, fields: readonly FieldCode[]): string[] {
   return [
-    `function read${name}(reader: protobuf.Reader, length: number, earlier?: ${name}): ${name} {`,
+    `function read$${name}(reader: protobuf.Reader, length: number, earlier?: ${name}): ${name} {`,
     '  const end = reader.pos + length;',
     `  const message: ${name} = earlier ?? {`,
     ...fields.filter((field) => field.initial !== undefined).map((field) => `    ${field.name}: ${field.initial!},`),
@@ -150,14 +169,14 @@ function tailOf(fields: readonly FieldCode[]): FieldCode | undefined {
 function writeFunction(name: string, fields: readonly FieldCode[]): string[] {
   const tail = tailOf(fields);
   const declared = (called: string): string => `function ${called}(writer: protobuf.Writer, message: ${name}): void {`;
-  if (tail === undefined) return [declared(`write${name}`), ...fields.flatMap((field) => field.write), '}', ''];
+  if (tail === undefined) return [declared(`write$${name}`), ...fields.flatMap((field) => field.write), '}', ''];
   return [
-    declared(`write${name}`),
-    `  headOf${name}(writer, message);`,
+    declared(`write$${name}`),
+    `  headOf$${name}(writer, message);`,
     ...tail.write,
     '}',
     '',
-    declared(`headOf${name}`),
+    declared(`headOf$${name}`),
     ...fields.slice(0, -1).flatMap((field) => field.write),
     '}',
     '',
@@ -165,9 +184,8 @@ function writeFunction(name: string, fields: readonly FieldCode[]): string[] {
 }
 
 /** Encode, decode and view; a message that ends with bytes also has `parts`, which does not copy them. */
-function codecOf(type: protobuf.Type, fields: readonly FieldCode[]): string[] {
-  const { name } = type;
-  const made = `codec('${name}', write${name}, read${name}, ${holdsBytes(type)})`;
+function codecOf(name: string, fields: readonly FieldCode[], holdsBytes: boolean): string[] {
+  const made = `codec('${name}', write$${name}, read$${name}, ${holdsBytes})`;
   const tail = tailOf(fields);
   if (tail === undefined) return [`export const ${name} = ${made};`];
   return [
@@ -175,7 +193,7 @@ function codecOf(type: protobuf.Type, fields: readonly FieldCode[]): string[] {
     `  ...${made},`,
     `  parts(message: ${name}): Uint8Array[] {`,
     '    const writer = takeWriter();',
-    `    headOf${name}(writer, message);`,
+    `    headOf$${name}(writer, message);`,
     `    const tail = toBytes(message.${tail.name}, '${name}.${tail.name}');`,
     `    if (tail.length > 0) writer.uint32(${tail.bytesTag!}).uint32(tail.length);`,
     '    return [finish(writer), tail];',
@@ -184,14 +202,13 @@ function codecOf(type: protobuf.Type, fields: readonly FieldCode[]): string[] {
   ];
 }
 
-/** Whether a message, or one nested in it, has a bytes field. */
-function holdsBytes(type: protobuf.Type, seen = new Set<protobuf.Type>()): boolean {
-  if (seen.has(type)) return false;
-  seen.add(type);
-  return type.fieldsArray.some(
-    ({ type: name, resolvedType }) =>
-      name === 'bytes' || (resolvedType instanceof protobuf.Type && holdsBytes(resolvedType, seen)),
-  );
+/** The messages that have a bytes field, or contain such a message at any depth. */
+function holdersOfBytes(types: readonly protobuf.Type[]): ReadonlySet<protobuf.Type> {
+  const users = new Map<unknown, protobuf.Type[]>(types.map((type) => [type, []]));
+  for (const type of types) for (const { resolvedType } of type.fieldsArray) users.get(resolvedType)?.push(type);
+  const holders = new Set(types.filter(({ fieldsArray }) => fieldsArray.some(({ type }) => type === 'bytes')));
+  for (const holder of holders) for (const user of users.get(holder)!) holders.add(user);
+  return holders;
 }
 
 function emptyMessage({ name, comment: text }: protobuf.Type): string[] {
@@ -199,8 +216,8 @@ function emptyMessage({ name, comment: text }: protobuf.Type): string[] {
     ...comment(text),
     `export type ${name} = globalThis.Record<string, never>;`,
     '',
-    `const write${name} = (): void => undefined;`,
-    `export const ${name} = { ...codec('${name}', write${name}, read${name}, false), encode: (): Uint8Array => new Uint8Array(0) };`,
+    `const write$${name} = (): void => undefined;`,
+    `export const ${name} = { ...codec('${name}', write$${name}, read$${name}, false), encode: (): Uint8Array => new Uint8Array(0) };`,
     '',
     ...readFunction(name, []),
   ];
@@ -233,7 +250,7 @@ function describeField(field: protobuf.Field, isStrict: boolean): FieldCode {
   if (entry !== undefined) {
     const [key, item] = entry.fieldsArray.map((one) => kindOf(one, isStrict)) as [Kind, Kind];
     // An entry may leave out an empty message.
-    const empty = item.missing === undefined ? ` = read${item.type}(reader, 0)` : '';
+    const empty = item.missing === undefined ? ` = read$${item.type}(reader, 0)` : '';
     return {
       ...common,
       bytesTag: undefined,
@@ -269,10 +286,8 @@ function describeField(field: protobuf.Field, isStrict: boolean): FieldCode {
     };
   }
   const merged =
-    isStrict && kind.missing === undefined ? `read${kind.type}(reader, reader.uint32(), ${value})` : kind.read;
-  const rivals = rivalsOf(field).map(
-    ({ name: other }) => `if (message.${other} !== undefined) delete message.${other}`,
-  );
+    isStrict && kind.missing === undefined ? `read$${kind.type}(reader, reader.uint32(), ${value})` : kind.read;
+  const rivals = hasRivals(field) ? [`${clearerOf(field.partOf!)}(message, ${field.id})`] : [];
   const optional = field.partOf !== null || kind.missing === undefined;
   const present = optional ? `${value} !== undefined` : presenceOf(field.type, kind, value);
   const bytesTag = kind.type === 'Uint8Array' && !optional ? ((field.id << 3) | kind.wire) >>> 0 : undefined;
@@ -316,8 +331,8 @@ function kindOf(field: protobuf.Field, isStrict: boolean): Kind {
       wire: 2,
       type: name,
       missing: undefined,
-      read: `read${name}(reader, reader.uint32())`,
-      write: (writer, value) => `nested(${writer}, ${value}, write${name})`,
+      read: `read$${name}(reader, reader.uint32())`,
+      write: (writer, value) => `nested(${writer}, ${value}, write$${name})`,
     };
   }
   const method = resolved instanceof protobuf.Enum ? 'int32' : field.type;

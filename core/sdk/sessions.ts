@@ -31,3 +31,7 @@ export type { CallOptions } from '../client/session/call.js';
 export { sessionBindings } from '../client/session/daemon-bindings.js';
 export { SessionClient } from '../client/session/session-client.js';
 export type { SessionEvent } from '../client/session/session-client.js';
+
+// The code that `chorale proto` generates from a service
+export { SessionRpcClient } from '../client/session/rpc-client.js';
+export type { SessionRpc, SessionRpcOptions } from '../client/session/rpc-client.js';

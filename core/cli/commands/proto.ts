@@ -1,9 +1,8 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { decodeText } from '../../base/text-encoding.js';
 import { generateC } from '../proto-c.js';
 import { generateCodec } from '../proto.js';
-import { ProtoError } from '../proto-source.js';
+import { ProtoError, readProto } from '../proto-source.js';
 import type { Output } from '../../client/command/context.js';
 
 /**
@@ -24,7 +23,7 @@ export function makeCodecs(
   }
   if (c === '-') throw new ProtoError('--c writes two files, PATH.h and PATH.c: give it a path');
   for (const file of files) {
-    const proto = decodeText(readFileSync(file));
+    const proto = readProto(file);
     const directories = [dirname(file), ...protoPath, '.'];
     if (c === undefined) {
       write(`${file}.ts`, generateCodec(proto, basename(file), directories, true));

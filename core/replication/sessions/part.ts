@@ -3,6 +3,7 @@ import type { Logger } from '../../base/logger.js';
 import type { Configuration } from '../../base/ring.js';
 import type { NoPromise, Synchronous } from '../../base/synchronous.js';
 import type { Steps } from '../../base/turns.js';
+import type { Exactly } from '../../client/protocol/rpc.js';
 import type { CausalLog } from '../../host/causal/causal-log.js';
 import type { ReadRoom } from '../../host/causal/missing-entries.js';
 import type { AuthorityLease } from '../../host/contract/durability.js';
@@ -112,17 +113,17 @@ export interface PartHost<S> {
   nextRevision(): number;
   /** The reply is kept in the replicated state until the client has it, so it should be small. */
   serveChange<Q, R, Then = unknown>(
-    operation: SessionOperation<Q, R, 'change'>,
+    operation: SessionOperation<Q, R, 'change'> & Exactly<'reply', R>,
     handle: ChangeHandler<Q, NoPromise<R, Then>>,
   ): void;
   /** Registers the handler of a linearizable read, which runs on the client's node. */
   serveRead<Q, R, Then = unknown>(
-    operation: SessionOperation<Q, R, 'read'>,
+    operation: SessionOperation<Q, R, 'read'> & Exactly<'reply', R>,
     handle: (request: Q, call: OpenCall<R>) => NoPromise<R, Then> | typeof LATER,
   ): void;
   /** Registers the handler of a query, which the client's node answers at once, also without quorum. */
   serveQuery<Q, R, Then = unknown>(
-    operation: SessionOperation<Q, R, 'query'>,
+    operation: SessionOperation<Q, R, 'query'> & Exactly<'reply', R>,
     handle: (request: Q, call: OpenCall<R>) => NoPromise<R, Then> | typeof LATER,
   ): void;
   /** @internal A short query that does not wait for its turn, nor for the client's other calls. Its call needs `isUrgent`. */

@@ -6,6 +6,7 @@ import type { PluginContext } from '../../host/contract/plugin.js';
 import type { Client } from '../../host/contract/client-handling.js';
 import { SaError } from '../../client/protocol/ais/error.js';
 import { Nothing, ordered, type Notice, type Operation } from '../../client/protocol/operations.js';
+import { DESCRIBE } from '../../client/protocol/rpc.js';
 import { Notices, Raw, Requests, SESSIONS } from '../../client/protocol/sessions.js';
 import { AttachRequest, CallBatch, ChangeBatch } from '../../client/protocol/sessions.proto.js';
 import type { DurableExpiries } from '../deadlines/durable-expiries.js';
@@ -230,7 +231,8 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   protected override allow(_client: Client, operation: number): void {
-    if (operation >= FIRST_ORDERED) throw new SaError('ERR_ACCESS', 'only nodes send this operation');
+    if (operation >= FIRST_ORDERED && operation !== DESCRIBE.id)
+      throw new SaError('ERR_ACCESS', 'only nodes send this operation');
   }
 
   protected override clientGone(owner: OwnerId): void {

@@ -11,9 +11,11 @@ import {
 } from '../../../client/command/context.js';
 import { CommandExit } from '../../../client/command/exit-codes.js';
 import { connect, type ConnectOptions } from '../../../client/connect.js';
-import { EventReader, Nothing, RequestWriter, local, type Codec } from '../../../client/protocol/operations.js';
+import { EventReader, Nothing, RequestWriter, local } from '../../../client/protocol/operations.js';
 import { DESCRIBE, rpc, streamRpc, type Schema } from '../../../client/protocol/rpc.js';
+import { Raw, type CallKind } from '../../../client/protocol/sessions.js';
 import { RpcClient } from '../../../client/rpc/client.js';
+import { SessionRpcClient } from '../../../client/session/rpc-client.js';
 
 /** The schema of a plugin with a generated service. Undefined for any other service, and if the node does not answer. */
 export async function schemaOf(choice: DaemonChoice, name: string): Promise<Schema | undefined> {
@@ -54,7 +56,7 @@ export async function callPlugin(
   ]);
   const root = reflection.Root.fromJSON(schema as protobuf.INamespace).resolveAll() as protobuf.Root;
   const methods = root.lookupService((schema as { service: string }).service).methodsArray;
-  const callable = methods.filter((one) => idOf(one) !== undefined);
+  const callable = methods.filter((one) => operationOf(one) !== undefined);
   const method = callable.find((one) => plain(one.name) === plain(operation));
   if (method === undefined) {
     const names = callable.map((one) => one.name).join(', ');
@@ -71,14 +73,13 @@ export async function callPlugin(
     throw usage(printable(`the request is not a valid ${requestType.name} (${messageOf(error)}): ${remedy}`));
   }
   const show = (bytes: Uint8Array): void => print(objectOf(replyType, bytes), method.responseStream === true);
+  const Client = ['ordered', 'local'].includes(operationOf(method)!.kind) ? AnyClient : AnySessionClient;
   await followService(
     choice,
-    (where) => AnyClient.connect(name, where),
+    (where): Promise<AnyClient | AnySessionClient> => Client.connect(name, where),
     (client) => client.run(`${name}.${method.name}`, method, request, show),
   );
 }
-
-const Raw: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes };
 
 class AnyClient extends RpcClient {
   static connect(name: string, where: ConnectOptions): Promise<AnyClient> {
@@ -87,17 +88,29 @@ class AnyClient extends RpcClient {
 
   /** A request does not depend on the kind of its operation. */
   async run(title: string, method: protobuf.Method, request: Uint8Array, show: (bytes: Uint8Array) => void) {
-    const id = idOf(method)!;
+    const { id } = operationOf(method)!;
     if (!method.responseStream) return show(await this.$call(rpc(title, local(id, Raw, Raw)), request));
     for await (const event of await this.$stream(streamRpc(title, local(id, Raw, Nothing), Raw), request)) show(event);
   }
 }
 
+class AnySessionClient extends SessionRpcClient {
+  static connect(name: string, { path, timeoutMs }: ConnectOptions): Promise<AnySessionClient> {
+    return new this(name, { path, timeoutMs, name: 'chorale' }).$open();
+  }
+
+  async run(_title: string, method: protobuf.Method, request: Uint8Array, show: (bytes: Uint8Array) => void) {
+    const { id, kind } = operationOf(method)!;
+    show(await this.$call({ id, kind: kind as CallKind, request: Raw, reply: Raw }, request));
+  }
+}
+
 /** Undefined for an rpc that only nodes may send. */
-function idOf({ options = {} }: protobuf.Method): number | undefined {
-  return Object.entries(options).find(([key]) => /^\(\.?chorale\.(ordered|local)\)$/.test(key))?.[1] as
-    | number
-    | undefined;
+function operationOf({ options = {} }: protobuf.Method): { kind: string; id: number } | undefined {
+  return Object.entries(options).flatMap(([key, id]) => {
+    const kind = /^\(\.?chorale\.(ordered|local|change|read|query)\)$/.exec(key)?.[1];
+    return kind === undefined ? [] : { kind, id: id as number };
+  })[0];
 }
 
 function plain(name: string): string {

@@ -177,7 +177,8 @@ describe('codecs from .proto files', () => {
     ['carriage returns alone', 'message A {}\r// B\rmessage B {}', /carriage return alone/],
     ['a missing import', 'import "other.proto"; message A {}', /imports other\.proto/],
     ['a type that is not there', 'message A { Missing m = 1; }', /Missing/],
-    ['a name twice', 'message A { message B {} } message C { message B {} }', /B is declared twice/],
+    ['a name twice', 'message A { message B {} } message B {} message A_B {}', /two declarations need the name A_B/],
+    ['a number twice', 'message A { bool a = 1; oneof o { bool b = 2; } bool c = 2; }', /duplicate id 2/],
   ];
   for (const [what, proto, text] of refusals) {
     it(`cannot be made from ${what}`, () => {

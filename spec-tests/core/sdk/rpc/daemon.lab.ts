@@ -7,6 +7,7 @@ import { generateC } from '../../../../core/cli/proto-c.js';
 import { execFileSync } from '../../../support/commands.js';
 import { Lines } from '../../cli/lines.js';
 import { CHORALE, TestCluster, start, type Running, type TestDaemon } from '../../cli/processes.js';
+import { SerialClient } from './serial.proto.js';
 import { TallyClient } from './tally.proto.js';
 
 const ROOT = resolve(import.meta.dirname, '../../../..');
@@ -19,7 +20,9 @@ describe('a plugin with a generated service, on a daemon', function () {
   const children: Running[] = [];
 
   before(async () => {
-    cluster = await TestCluster.make({ services: [join(ROOT, 'dist/spec-tests/core/sdk/rpc/tally.js')] });
+    cluster = await TestCluster.make({
+      services: ['tally', 'serial'].map((name) => join(ROOT, `dist/spec-tests/core/sdk/rpc/${name}.js`)),
+    });
     const { directory } = cluster;
     path = join(cluster.runDirectory, 'choraled-n1.sock');
     const { header, source } = generateC(readFileSync(join(import.meta.dirname, 'tally.proto'), 'utf8'), 't', 'tally');
@@ -103,5 +106,14 @@ describe('a plugin with a generated service, on a daemon', function () {
     expect(misspelled.code).to.equal(2);
     expect(misspelled.stderr).to.contain('with the fields keyName');
     expect(await call('close', '--timeout', '1')).to.include({ code: 6 });
+  });
+
+  it('serves the client of a SessionEngine, and "chorale service call"', async () => {
+    await using client = await SerialClient.connect({ path });
+    expect(await client.next()).to.deep.equal({ number: 1 });
+    for (const rpc of ['next', 'last']) {
+      const result = await cluster.command(1, 'service', 'call', 'serial', rpc, '--json');
+      expect(result, result.stderr).to.include({ code: 0, stdout: '{"result":{"number":2}}\n' });
+    }
   });
 });

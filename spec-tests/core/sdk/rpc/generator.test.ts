@@ -22,6 +22,20 @@ describe('a service in a .proto file', () => {
     ['a stream with the number 0', rpc('option (chorale.local) = 0;', '(A) returns (stream A)'), /from 1 to/],
     ['a field with the number 0', 'message B { bool b = 0; }', /B.b has the number 0; give one from 1/],
     ['a field number of 30 bits', 'message B { bool b = 536870912; }', /to 536870911/],
+    ['a change with the number 7', rpc('option (chorale.change) = 7;'), /from 8 to/],
+    [
+      'rpcs of two engines',
+      rpc(`${ORDERED} } rpc Two(A) returns (A) { option (chorale.read) = 8;`),
+      /Two for a SessionEngine/,
+    ],
+    ['a stream of a session', rpc('option (chorale.read) = 8;', '(A) returns (stream A)'), /send notices/],
+    [
+      'two rpcs for one method',
+      rpc(
+        `${ORDERED} } rpc Then(A) returns (A) { option (chorale.local) = 2; } rpc Then_(A) returns (A) { option (chorale.local) = 3;`,
+      ),
+      /both need the name then_/,
+    ],
     ['an unknown message', rpc(ORDERED, '(Missing) returns (A)'), /Missing/],
   ];
   for (const [what, proto, text] of refusals) {
