@@ -29,6 +29,8 @@ const FRESH_HOOKS = 'dist/core/host/loading/fresh-hooks.js';
 /** A running daemon of 0.7.0 holds no files, and loads these two by their names after its package has been replaced. */
 const SERVICE_THREAD = 'dist/core/coordination/daemon/threads/start.cjs';
 const PARSE_TASK = 'dist/plugins/amf/configuration/parse-task.js';
+/** The commands in packaging/cman, which monitoring runs often. */
+const SUITE_TOOLS = 'dist/plugins/cman/cli/tools/main.js';
 /** The entries of threads and child processes (core/daemon/loader/start-entry.ts), with the modules that each imports by a variable. */
 const THREADS = {
   'dist/core/daemon/capabilities/worker-main.js': [
@@ -89,6 +91,7 @@ await Promise.all([
   bundleExports(sharedByDaemon, exported).then(bundleServiceThread),
   ...Object.entries(THREADS).map(([main, modules]) => bundleEntry(main, bundleOf(main), modules)),
   bundleModule(PARSE_TASK, { outfile: PARSE_TASK.replace(/js$/, 'bundle.js') }),
+  bundleModule(SUITE_TOOLS, { outfile: SUITE_TOOLS.replace(/js$/, 'bundle.js'), external: ['ldapts', 'saxes'] }),
 ]);
 listHeldFiles();
 await import('./dist/core/daemon/loader/write-cache.js');

@@ -283,6 +283,12 @@ export default tseslint.config(
   ...foldersOf('plugins').map((name) => mayImport(`plugins/${name}`, [`plugins/${name}`, 'chorale/sdk'])),
   // The quorum disk's process reads the daemon's configuration as any client does.
   mayImport('plugins/cman/qdisk/cli/settings.ts', ['plugins/cman', 'chorale/sdk', 'chorale/cmap']),
+  // The suite's commands are clients of cman, the fence service and the resource manager at once.
+  mayImport('plugins/cman/cli/tools', [
+    ...['plugins/cman', 'chorale/sdk', 'chorale/cmap'],
+    ...['client', 'fenced/view'].map((file) => `plugins/fence/${file}.ts`),
+    ...['client', 'socket/view', 'types'].map((file) => `plugins/rgmanager/${file}.ts`),
+  ]),
   {
     files: pureLayers.map((path) => `core/${path}/**`),
     ignores: impureParts.map((path) => `core/${path}/**`),

@@ -13,6 +13,7 @@ import { packet, PacketReader, type Packet } from './libcman/packet.js';
 import { Command, DEVICE_ID, Errno, Reason, REPLY, ShutdownFlag } from './libcman/protocol.js';
 import {
   NODE_BYTES,
+  decodeAddresses,
   decodeCluster,
   decodeExtra,
   decodeNode,
@@ -131,6 +132,21 @@ export class CmanClient {
     if (typeof which === 'string') record.setText(24, 255, which);
     else record.set32(4, which);
     return decodeNode((await this.ask(Command.GET_NODE, record.bytes)).body);
+  }
+
+  /** @internal A member's address on each link, like `cman_get_node_addrs`. */
+  async addressesOf(nodeId: number): Promise<Uint8Array[]> {
+    return decodeAddresses((await this.ask(Command.GET_NODE_ADDRESSES, numbers(nodeId))).body);
+  }
+
+  /** @internal The votes that a node expects, from `cman_get_node_extra`. */
+  async expectedVotesOf(nodeId: number): Promise<number> {
+    return new Fields(20, (await this.ask(Command.GET_NODE_EXTRA, numbers(nodeId))).body).i32(12);
+  }
+
+  /** @internal Like `cman_set_debuglog`. */
+  async setDebugLog(level: number): Promise<void> {
+    await this.ask(Command.SET_DEBUG_LOG, numbers(level));
   }
 
   /** Rejects with ENOENT if none is registered. */

@@ -97,6 +97,16 @@ export class FenceClient extends AisHandle<object> {
     return JSON.parse((await this.call(Operations.ports, { name: device })).json) as Port[];
   }
 
+  /** @internal Lets this node join the fence domain again. */
+  async join(): Promise<void> {
+    await this.call(Operations.join, {});
+  }
+
+  /** @internal Lets this node leave the fence domain. Rejects if it has work that would need its fencing. */
+  async leave(): Promise<void> {
+    await this.call(Operations.leave, {});
+  }
+
   /** Ends the connection without waiting. */
   close(): void {
     this.finalize().catch(() => undefined);

@@ -48,6 +48,9 @@ export const Operations = {
   check: local(22, Name, Json),
   /** Port[] of the named device. */
   ports: local(23, Name, Json),
+  /** This node's membership of the fence domain, for fence_tool. */
+  join: local(24, Nothing, Nothing),
+  leave: local(25, Nothing, Nothing),
 } as const;
 
 /** A FenceEvent, to followers. */

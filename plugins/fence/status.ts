@@ -39,6 +39,8 @@ export interface FenceNodeStatus {
   /** It is on the ring and runs the fence service. */
   readonly hasService: boolean;
   readonly methods: readonly MethodStatus[];
+  /** @internal The devices of its `<unfence>` element, if it has any. */
+  readonly unfenceDevices?: readonly string[];
   readonly victim?: VictimStatus;
   /** Its watchdog resets it within this time of its last contact with a quorum; 0 if it does not. */
   readonly watchdogMs: number;
@@ -141,7 +143,7 @@ export function statusOf({
   };
   const nodeOf = (nodeId: number): FenceNodeStatus => {
     const node = nodes.find((one) => one.nodeId === nodeId);
-    const { name = `${nodeId}`, methods = [] } = node ?? {};
+    const { name = `${nodeId}`, methods = [], unfence = [] } = node ?? {};
     const record = state.records.get(nodeId);
     const watchdogMs = record?.watchdogMs ?? 0;
     const { isMember = true, isFenced = false } = (record?.state === 'member' && domain?.reports.of(nodeId)) || {};
@@ -154,6 +156,7 @@ export function statusOf({
       isOnRing: domain?.members.includes(nodeId) === true,
       hasService: domain?.nodes.has(nodeId) === true,
       methods: methods.map((method) => methodStatusOf(method, node!, inventory)),
+      ...(unfence.length > 0 && { unfenceDevices: unfence.map(({ device }) => device.name) }),
       watchdogMs,
       ...(record?.case && { victim: victimOf(nodeId, record.case, watchdogMs > 0 && methods.length === 0) }),
       ...(record?.lastRejoin && { lastRejoin: record.lastRejoin }),

@@ -17,8 +17,9 @@ import {
   type DaemonChoice,
   type JsonOption,
 } from 'chorale/sdk/cli';
-import { CmanClient, CmanError, NodeState } from '../index.js';
-import { flagsOf, nodeJson, nodeLines, statusLines, statusOf } from './lines.js';
+import { CmanClient, CmanError } from '../index.js';
+import { flagsOf, nodeJson, nodeLines, nodesOf, statusLines, statusOf } from './lines.js';
+import { wait } from './wait.js';
 
 /** The equivalent of cman_tool. */
 const cmanFamily: CommandFamily = (program, context) => {
@@ -75,7 +76,7 @@ function addShowing(cman: Command, { io, daemon, finish }: CommandContext): void
       )
       .option('-a, --addresses', 'with their addresses'),
   ).action(async ({ addresses, json }: JsonOption & { readonly addresses?: true }) => {
-    const nodes = await asked(daemon(), (client) => client.nodes());
+    const nodes = await asked(daemon(), nodesOf);
     show(io, { ...(json && { json }) }, nodes.map(nodeJson), () => nodeLines(nodes, addresses === true).join('\n'));
   });
   withJson(cman.command('version').description('the version of the protocol, and of the configuration in use')).action(
@@ -186,19 +187,4 @@ async function nodeOf(client: CmanClient, which: string): ReturnType<CmanClient[
   if (which === '0') return client.node(0);
   const names = nodes.map(({ name }) => name).join(', ');
   throw new CommandError(CommandExit.FAILED, `there is no node "${which}"; there are ${names}`);
-}
-
-/** Resolves when the node is a member and, if requested, quorate. */
-async function wait(client: CmanClient, forQuorum: boolean, seconds: number | undefined): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  await new Promise<void>((resolve, reject) => {
-    const check = async (): Promise<void> => {
-      const own = await client.node(0).catch(() => undefined);
-      if (own?.state === NodeState.MEMBER && (!forQuorum || (await client.isQuorate()))) resolve();
-    };
-    const late = new CommandError(CommandExit.FAILED, `timed out after ${seconds} s: see "chorale cman status"`);
-    if (seconds !== undefined) timer = setTimeout(() => void check().then(() => reject(late), reject), seconds * 1000);
-    const listening = client.listen(() => void check().catch(reject));
-    listening.then(check).catch(reject);
-  }).finally(() => clearTimeout(timer));
 }

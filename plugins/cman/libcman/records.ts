@@ -103,11 +103,7 @@ export function encodeExtra(extra: ExtraRecord): Uint8Array {
 export function decodeExtra(bytes: Uint8Array): ExtraRecord {
   const fields = new Fields(64, bytes);
   const links = fields.u32(60);
-  const address = (i: number): Uint8Array => {
-    const at = 64 + SOCKADDR_BYTES * i;
-    return fields.u8(at) === AF_INET ? fields.bytes.slice(at + 4, at + 8) : fields.bytes.slice(at + 8, at + 24);
-  };
-  const all = Array.from({ length: 2 * links }, (_, i) => address(i));
+  const all = Array.from({ length: 2 * links }, (_, i) => addressAt(fields, 64 + SOCKADDR_BYTES * i));
   return {
     state: fields.i32(0),
     flags: fields.u32(4),
@@ -126,6 +122,11 @@ export function encodeAddresses(addresses: readonly Uint8Array[]): Uint8Array {
   const fields = new Fields(8 + 136 * addresses.length).set32(0, addresses.length);
   addresses.forEach((one, i) => fields.set32(8 + 136 * i, addressLength(one)).set(16 + 136 * i, socketAddress(one)));
   return fields.bytes;
+}
+
+export function decodeAddresses(bytes: Uint8Array): Uint8Array[] {
+  const fields = new Fields(8, bytes);
+  return Array.from({ length: fields.u32(0) }, (_, i) => addressAt(fields, 16 + 136 * i));
 }
 
 /** The time and agent of a node's last fencing. */
@@ -153,6 +154,10 @@ function socketAddress(address: Uint8Array | undefined, scope = 0): Uint8Array {
   if (address?.length === 4) fields.setU16(0, AF_INET).set(4, address);
   if (address?.length === 16) fields.setU16(0, AF_INET6).set(8, address).set32(24, scope);
   return fields.bytes;
+}
+
+function addressAt(fields: Fields, at: number): Uint8Array {
+  return fields.u8(at) === AF_INET ? fields.bytes.slice(at + 4, at + 8) : fields.bytes.slice(at + 8, at + 24);
 }
 
 function addressLength(address: Uint8Array | undefined): number {

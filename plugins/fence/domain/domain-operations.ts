@@ -94,4 +94,14 @@ export function serveRequests(server: OperationServer, local: LocalNode): void {
     domain.fenced(node, 'operator', `acknowledged by ${limited(by)}`, cause);
     return {};
   });
+  server.local(Operations.join, () => {
+    local.join();
+    return {};
+  });
+  server.local(Operations.leave, () => {
+    const obstacle = local.work.obstacleToLeaving();
+    if (obstacle !== undefined) throw new SaError('ERR_BUSY', `this node ${obstacle}: move or stop that first`);
+    local.leave();
+    return {};
+  });
 }

@@ -1,6 +1,7 @@
 import { concat } from 'chorale/sdk/library';
 import type { FenceEvent } from '../domain/state.js';
-import type { FenceNodeStatus, FenceStatus } from '../status.js';
+import type { FenceStatus } from '../status.js';
+import { dumpOf, fencedDomainOf, type FencedNode } from './view.js';
 
 /* libfenced's protocol: a request and a reply begin with eight 32-bit words in host order, which is little-endian on all platforms. */
 
@@ -22,13 +23,13 @@ const NAME_BYTES = 256;
 const MAX_DUMP_BYTES = (1 << 20) - 1;
 const [ENOENT, E2BIG] = [2, 7];
 const CPG_MODE = 3;
-const WaitState = { NONE: 0, QUORUM: 1, FENCING: 3 } as const;
-const HOW = { agent: 1, watchdog: 1, rejoined: 2, operator: 3, external: 4 } as const;
+const WAIT_STATES = { none: 0, quorum: 1, fencing: 3 } as const;
+const HOW = { none: 0, agent: 1, member: 2, override: 3, external: 4 } as const;
 /** By the option of DOMAIN_NODES. */
-const SELECTIONS: Readonly<Record<number, (node: FenceNodeStatus) => boolean>> = {
+const SELECTIONS: Readonly<Record<number, (node: FencedNode) => boolean>> = {
   1: () => true,
-  2: isMember,
-  3: ({ state }) => state === 'victim',
+  2: ({ isMember }) => isMember,
+  3: ({ isVictim }) => isVictim,
 };
 
 export interface Request {
@@ -60,44 +61,23 @@ export function replyTo(
 ): Uint8Array | undefined {
   const reply = (result: number, body: Uint8Array): Uint8Array =>
     concat([words(MAGIC, VERSION, command, 0, HEADER_BYTES + body.length, result, 0, 0), body]);
-  const { nodes, nodeId: own, master = 0, quorate } = status;
-  const isJoined = nodes.some(({ nodeId, state }) => nodeId === own && state !== 'outside');
+  const { nodes, isJoined, memberCount, victimCount, master, currentVictim, wait } = fencedDomainOf(status);
   const result = isJoined ? 0 : -ENOENT;
-  if (command === Command.DUMP) return reply(0, dumpOf(history));
+  if (command === Command.DUMP) return reply(0, new TextEncoder().encode(dumpOf(history)).subarray(-MAX_DUMP_BYTES));
   if (command === Command.NODE_INFO) {
-    const node = nodes.find(({ nodeId }) => nodeId === (data >>> 0 || own));
+    const node = nodes.find(({ nodeId }) => nodeId === (data >>> 0 || status.nodeId));
     return reply(result, node === undefined ? words(data, 0, 0, 0, 0, 0, 0, 0) : nodeRecord(node));
   }
-  if (command === Command.DOMAIN_INFO) {
-    const victims = nodes.filter(({ state }) => state === 'victim');
-    const current = victims.find(({ victim }) => victim!.stage === 'fencing' || victim!.failures > 0)?.nodeId ?? 0;
-    const wait = quorate ? (victims.length > 0 ? WaitState.FENCING : WaitState.NONE) : WaitState.QUORUM;
-    return reply(result, words(CPG_MODE, nodes.filter(isMember).length, victims.length, master, current, wait));
-  }
+  if (command === Command.DOMAIN_INFO)
+    return reply(result, words(CPG_MODE, memberCount, victimCount, master, currentVictim, WAIT_STATES[wait]));
   if (command !== Command.DOMAIN_NODES) return undefined;
   const chosen = isJoined ? nodes.filter(SELECTIONS[option] ?? (() => false)) : [];
   const records = chosen.slice(0, Math.max(0, data)).map(nodeRecord);
   return reply(result || (records.length < chosen.length ? -E2BIG : records.length), concat(records));
 }
 
-function isMember({ state }: FenceNodeStatus): boolean {
-  return state === 'member';
-}
-
-/** The old dlm_controld waits for a fence time after the failure, which fenced also sets for a node that has rejoined cleanly. */
-function nodeRecord(node: FenceNodeStatus): Uint8Array {
-  const { nodeId, state, lastFence, lastRejoin } = node;
-  const last = lastRejoin === undefined ? lastFence : { ...lastRejoin, how: 'rejoined' as const };
-  const seconds = Math.floor((last?.timeMs ?? 0) / 1000);
-  const fencing = [last?.reporter ?? 0, last === undefined ? 0 : HOW[last.how], 0, seconds, seconds / 2 ** 32];
-  return words(nodeId, Number(isMember(node)), Number(state === 'victim'), ...fencing);
-}
-
-function dumpOf(history: readonly FenceEvent[]): Uint8Array {
-  const lines = history.map(
-    ({ timeMs, nodeId, kind, text }) => `${Math.floor(timeMs / 1000)} node ${nodeId} ${kind}: ${text}\n`,
-  );
-  return new TextEncoder().encode(lines.join('')).subarray(-MAX_DUMP_BYTES);
+function nodeRecord({ nodeId, isMember, isVictim, fencedBy, how, seconds }: FencedNode): Uint8Array {
+  return words(nodeId, Number(isMember), Number(isVictim), fencedBy, HOW[how], 0, seconds, seconds / 2 ** 32);
 }
 
 function words(...values: readonly number[]): Uint8Array {

@@ -12,6 +12,7 @@ import { runDirectoryOf } from '../node/other-fencers.js';
 import type { OperationServer } from '../server.js';
 import type { FenceUses } from '../uses.js';
 import { Command, replyTo, requestIn, type Request } from './protocol.js';
+import { findNode } from './view.js';
 
 const MAX_LINE_LENGTH = 256;
 
@@ -105,18 +106,9 @@ export class FencedTools {
     else this.context.log.log('warning', `fence_ack_manual is ignored: ${node.name} is not waiting to be fenced`);
   }
 
-  /** The tools accept a name in any case, and with or without its domain. */
   private nodeNamed(given: string, tool: string): ConfiguredNode | undefined {
-    const { nodes } = this.local.configuration;
-    const wanted = given.toLowerCase();
-    const extend = (long: string, short: string): boolean =>
-      /^[^.]*[a-z][^.]*$/.test(short) && long.startsWith(`${short}.`);
-    const exact = nodes.filter(({ name }) => name.toLowerCase() === wanted);
-    const similar = nodes.filter(
-      ({ name }) => extend(name.toLowerCase(), wanted) || extend(wanted, name.toLowerCase()),
-    );
-    const found = exact.length > 0 ? exact : similar;
-    if (found.length === 1) return found[0];
+    const found = findNode(this.local.configuration.nodes, given);
+    if (found !== undefined) return found;
     const quoted = JSON.stringify(given.slice(0, MAX_LINE_LENGTH));
     this.context.log.log('warning', `${tool} is ignored: ${quoted} is not the name of one node in the configuration`);
     return undefined;

@@ -5,6 +5,7 @@ import {
   type RequestResult,
   type ServiceStatus,
 } from '../types.js';
+import { flagBitsOf } from './view.js';
 
 /** The commands in a message's header. */
 export const Command = {
@@ -44,7 +45,6 @@ const FIELDS = HEADER_BYTES + NAME_BYTES;
 const ACTION_BYTES = FIELDS + 16;
 const STATE_BYTES = FIELDS + 40;
 const STATE_MAGIC = 0x11398fed;
-const Flag = { FROZEN: 1, PARTIAL: 2 } as const;
 
 export interface ToolRequest {
   readonly command: number;
@@ -96,7 +96,7 @@ export function stateReply(service: ServiceStatus): Uint8Array {
     view.setUint32(FIELDS + 16, STATE_NUMBERS[service.state]);
     view.setUint32(FIELDS + 20, service.restarts);
     view.setBigUint64(FIELDS + 24, BigInt(Math.floor(service.lastTransitionMs / 1000)));
-    view.setUint32(FIELDS + 32, (service.frozen ? Flag.FROZEN : 0) | (service.partial ? Flag.PARTIAL : 0));
+    view.setUint32(FIELDS + 32, flagBitsOf(service));
   });
 }
 

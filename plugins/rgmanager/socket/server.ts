@@ -1,6 +1,7 @@
 import { listenForRequests, type Logger, type SocketPeer, type Sockets } from 'chorale/sdk/engine';
 import { RESULT_NUMBERS, type Manager, type ManagerRequest, type RequestResult } from '../types.js';
 import { ACTIONS, Command, actionReply, requestIn, simpleReply, stateReply, type ToolRequest } from './protocol.js';
+import { localTargetOf, managerNodesOf } from './view.js';
 
 /** The argument of `clusvcadm -e SERVICE -F`. */
 const BY_DOMAIN = 1;
@@ -45,9 +46,7 @@ export class ToolServer {
         for (const service of status.services) reply(stateReply(service));
         return reply(simpleReply(Command.SUCCESS));
       case Command.STATUS_NODE:
-        for (const { nodeId, state } of status.nodes) {
-          if (['ready', 'probing', 'leaving'].includes(state)) reply(simpleReply(Command.STATUS_NODE, nodeId));
-        }
+        for (const nodeId of managerNodesOf(status)) reply(simpleReply(Command.STATUS_NODE, nodeId));
         return reply(simpleReply(Command.SUCCESS));
       case Command.QUERY_LOCK:
         return status.quorate ? reply(simpleReply(status.locked ? Command.LOCK : Command.UNLOCK)) : fail('noQuorum');
@@ -61,14 +60,7 @@ export class ToolServer {
     if (action === undefined || name === undefined) return fail('invalid');
     const request = { action: name, service: action.service, nodeId: action.nodeId || undefined };
     const isLocal = name === 'enable' && request.nodeId === undefined && argument !== BY_DOMAIN;
-    change(isLocal ? { ...request, nodeId: this.localTarget(action.service) } : request, (result) =>
-      reply(actionReply(action, result)),
-    );
-  }
-
-  /** `clusvcadm -e` without `-F` starts a service on the local node, if it may run there. */
-  private localTarget(service: string): number | undefined {
-    const { nodeId } = this.manager.status;
-    return this.manager.explain(service)?.nodes.find((node) => node.nodeId === nodeId && node.eligible)?.nodeId;
+    if (isLocal) request.nodeId = localTargetOf(status, this.manager.explain(action.service));
+    change(request, (result) => reply(actionReply(action, result)));
   }
 }

@@ -85,7 +85,7 @@ export const REQUEST_RIGHTS: Readonly<Record<string, Rows>> = {
   fence: {
     service: 'status history follow',
     operator: 'check ports confirm begin result demand membership readmit monitored expired external override',
-    admin: 'fence acknowledge unfence',
+    admin: 'fence acknowledge unfence join leave',
   },
   rgmanager: {
     operator:

@@ -33,12 +33,21 @@ export async function enableAndStartNode(say: Say): Promise<void> {
 export async function enableAndStart(unit: string): Promise<void> {
   const wasEnabled = (await systemctl('show', '--property=UnitFileState', '--value', unit)) === 'enabled';
   await systemctl('enable', unit);
+  try {
+    await startUnit(unit);
+  } catch (error) {
+    if (!wasEnabled) await systemctl('disable', unit);
+    throw error;
+  }
+}
+
+/** Starts the daemon's unit. Rejects with a CommandError that has the daemon's last lines. */
+export async function startUnit(unit = CHORALED): Promise<void> {
   const began = Date.now();
   try {
     await systemctl('start', unit);
   } catch (error) {
     const log = await journalSince(began);
-    if (!wasEnabled) await systemctl('disable', unit);
     throw failed(log === '' ? messageOf(error) : `${unit} did not start:\n${log}`);
   }
 }

@@ -1,10 +1,14 @@
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { CsError, CsErrorCode } from '../../../base/errors.js';
 import { ControlClient } from '../../../client/control-client.js';
 import { isSystemdRunning } from '../../../client/command/systemd/node-unit.js';
-import { socketOf, type DaemonChoice } from '../../../client/command/context.js';
+import { failed, socketOf, type DaemonChoice } from '../../../client/command/context.js';
 import type { ClusterConfig } from '../../../daemon/config/model.js';
 import { isLocked } from '../../../daemon/state/lock.js';
+import { packageFolder } from '../../../platform/package-folder.js';
 
 const STOP_MS = 15_000;
 export const POLL_MS = 100;
@@ -13,6 +17,19 @@ export const POLL_MS = 100;
 export function isUnitOf({ instance, socket }: DaemonChoice): boolean {
   const isDefault = instance === undefined && socket === undefined && !process.env['CHORALE_RUN_DIR'];
   return isDefault && process.getuid?.() === 0 && isSystemdRunning();
+}
+
+/** Starts a daemon without systemd, and resolves when it accepts commands. Rejects with a CommandError. */
+export async function startInBackground(
+  args: readonly string[],
+  variables: Record<string, string> = {},
+): Promise<void> {
+  const program = join(packageFolder(), 'dist/core/cli/choraled.js');
+  await promisify(execFile)(process.execPath, [program, ...args], { env: { ...process.env, ...variables } }).catch(
+    (error: Error & { stderr?: string }) => {
+      throw failed(`the daemon did not start:\n${error.stderr?.trim() || error.message}`);
+    },
+  );
 }
 
 /** Undefined if no daemon answers. */

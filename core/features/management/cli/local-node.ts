@@ -1,9 +1,7 @@
-import { execFile } from 'node:child_process';
 import { accessSync, constants, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 import { attempt, messageOf } from '../../../base/errors.js';
 import type { ConfigText } from '../../../daemon/config/config-text.js';
 import { modeFor, restrictIfSecret } from '../../../daemon/config/file-mode.js';
@@ -17,7 +15,6 @@ import { defaultDirectories } from '../../../daemon/config/system.js';
 import { Source, isWarning, textsOf, type Fault } from '../../../daemon/config/validation/faults.js';
 import { runValidator } from '../../../daemon/config/validation/validator-process.js';
 import { namedFile } from '../../../platform/named-file.js';
-import { packageFolder } from '../../../platform/package-folder.js';
 import { runningCorosync } from '../../../platform/running-corosync.js';
 import { socketPath } from '../../../client/protocol/socket-path.js';
 import { StateDirectoryInUse, StateLock, isLocked, unlessMissing } from '../../../daemon/state/lock.js';
@@ -28,7 +25,7 @@ import type { CommandContext } from '../../../client/command/command-io.js';
 import { failed, usage, type DaemonChoice } from '../../../client/command/context.js';
 import type { JsonOption } from '../../../client/command/options.js';
 import type { SharedFile } from '../protocol/join-channel.js';
-import { askDaemon, isRunning, isUnitOf, untilStopped, untilUnlocked } from './local-daemon.js';
+import { askDaemon, isRunning, isUnitOf, startInBackground, untilStopped, untilUnlocked } from './local-daemon.js';
 import { NewFiles } from './new-files.js';
 
 /** The entries of the state directory that belong to an earlier cluster, and must not be merged into the state of this one. */
@@ -177,12 +174,7 @@ export class LocalNode {
     this.started = config;
     if (!this.options.start) return this.say(`Start the daemon with: ${command}`);
     if (this.isUnit) return enableAndStartNode(this.say);
-    const program = join(packageFolder(), 'dist/core/cli/choraled.js');
-    await promisify(execFile)(process.execPath, [program, '-c', this.file]).catch(
-      (error: Error & { stderr?: string }) => {
-        throw failed(`the daemon did not start:\n${error.stderr?.trim() || error.message}`);
-      },
-    );
+    await startInBackground(['-c', this.file]);
     this.say(`Started "${command}" in the background. It does not start at boot.`);
   }
 

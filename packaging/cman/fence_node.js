@@ -1,0 +1,4 @@
+#!/usr/bin/env node
+import { main } from '../../dist/plugins/cman/cli/tools/main.bundle.js';
+
+await main('fence_node');
