@@ -1,7 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { TestCluster } from '../../../core/cli/processes.js';
+import { TestCluster, run } from '../../../core/cli/processes.js';
+import { CHECKOUT } from '../../../support/program-file.js';
 import { eventually } from '../../../support/wait.js';
 import { typed } from './run.js';
 
@@ -56,6 +57,12 @@ describe("the suite's commands on real daemons", () => {
     });
   });
   after(() => cluster.close());
+
+  it("the package's program reaches the daemon", async () => {
+    const env = { CHORALE_SOCKET: join(cluster.runDirectory, 'choraled-n2.sock') };
+    const ended = await run(join(CHECKOUT, 'packaging/cman/clustat.js'), ['-I'], env);
+    expect(ended).to.deep.equal({ code: 0, stdout: '0x00000002\n', stderr: '' });
+  });
 
   // Each goes on from where the one before it has left the cluster.
 
