@@ -7,7 +7,7 @@ import { packageFolder } from './package-folder.js';
 /** The Corosync release whose protocols and client interfaces this version implements. */
 const COMPATIBLE_RELEASE = 'Corosync 3.1.7';
 
-/** The version of the package. */
+/** @internal The version of the package. */
 export function packageVersion(): string {
   const file = heldPath(join(packageFolder(), 'package.json'));
   return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as { version: string }).version : 'unknown';

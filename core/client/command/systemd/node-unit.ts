@@ -41,7 +41,7 @@ export async function enableAndStart(unit: string): Promise<void> {
   }
 }
 
-/** Starts the daemon's unit. Rejects with a CommandError that has the daemon's last lines. */
+/** @internal Starts the daemon's unit. Rejects with a CommandError that has the daemon's last lines. */
 export async function startUnit(unit = CHORALED): Promise<void> {
   const began = Date.now();
   try {

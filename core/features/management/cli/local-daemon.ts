@@ -13,13 +13,13 @@ import { packageFolder } from '../../../platform/package-folder.js';
 const STOP_MS = 15_000;
 export const POLL_MS = 100;
 
-/** Whether the daemon that these options select is the one that systemd's unit runs. */
+/** @internal Whether the daemon that these options select is the one that systemd's unit runs. */
 export function isUnitOf({ instance, socket }: DaemonChoice): boolean {
   const isDefault = instance === undefined && socket === undefined && !process.env['CHORALE_RUN_DIR'];
   return isDefault && process.getuid?.() === 0 && isSystemdRunning();
 }
 
-/** Starts a daemon without systemd, and resolves when it accepts commands. Rejects with a CommandError. */
+/** @internal Starts a daemon without systemd, and resolves when it accepts commands. Rejects with a CommandError. */
 export async function startInBackground(
   args: readonly string[],
   variables: Record<string, string> = {},
@@ -46,7 +46,7 @@ export async function askDaemon<Result>(
   );
 }
 
-/** A daemon that is too busy to answer still runs. */
+/** @internal A daemon that is too busy to answer still runs. */
 export async function isRunning(daemon: DaemonChoice): Promise<boolean> {
   try {
     (await ControlClient.connect({ path: socketOf(daemon) })).close();

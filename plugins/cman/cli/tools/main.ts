@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readSync } from 'node:fs';
-import { flushAndExit } from 'chorale/sdk/cli';
-import { attempt } from 'chorale/sdk/library';
+import { attempt, flushAndExit } from 'chorale/sdk/library';
 import { runTool, type ToolName } from './run.js';
 
 /** The entry of the programs in packaging/cman. */
