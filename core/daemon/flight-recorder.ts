@@ -47,9 +47,14 @@ export interface DaemonCommands {
    * The result of a service's request to read the configuration. `config` is missing if it is unreadable; `problem` is why it is
    * unusable.
    */
-  nextRead: { readonly config?: ClusterConfig; readonly problem?: string; readonly losses?: string };
+  nextRead: {
+    readonly config?: ClusterConfig;
+    readonly problem?: string;
+    readonly losses?: string;
+    readonly fileInUse?: string | undefined;
+  };
   /** A signal or a command requested a reload. */
-  reloadHere: null;
+  reloadHere: { readonly file: string } | null;
   /** The steps of a reload, in order: key loaded, file validated, services changed, configuration applied, finished. */
   reloadKey: { readonly wanted: KeyId } | null;
   reloadParsed: null;

@@ -33,8 +33,9 @@ export function collectPluginErrors(): void {
 
 /** Checks a configuration and the host's prerequisites as the daemon would, without starting or creating anything. */
 export async function checkConfiguration(file: string, instance: string | undefined): Promise<CheckResult> {
-  const { exitCode, lines } = await checkNode(file, instance);
-  const corosync = runningCorosync();
+  const { exitCode, lines, isCman } = await checkNode(file, instance);
+  // The validator names the old daemons of a cman node, whose switch takes other steps.
+  const corosync = isCman ? undefined : runningCorosync();
   if (corosync === undefined) return { exitCode, lines };
   // An instance with other ports can run beside Corosync.
   const text = corosyncIsRunning(corosync);
@@ -71,7 +72,7 @@ async function restartFaults({ source, instance, workingDirectory, running }: Re
   }
 }
 
-async function checkNode(file: string, instance: string | undefined): Promise<CheckResult> {
+async function checkNode(file: string, instance: string | undefined): Promise<CheckResult & { isCman?: boolean }> {
   try {
     const { config, warnings } = await loadConfig(file, thisHost(instance));
     const running = pidOfRunning(config);
@@ -80,10 +81,15 @@ async function checkNode(file: string, instance: string | undefined): Promise<Ch
     const others = faults.filter((fault) => !errors.includes(fault));
     const notes = [...warnings, ...textsOf(others)].map((warning) => `warning: ${warning}`);
     const exitCode = errors[0]?.exitCode;
+    const isCman = config.quorum.provider === 'quorum_cman';
     if (exitCode !== undefined)
-      return { exitCode, lines: [...notes, ...errors.flatMap(({ text }) => text.split('\n'))] };
+      return { exitCode, isCman, lines: [...notes, ...errors.flatMap(({ text }) => text.split('\n'))] };
     const good = `${config.file}: good: ${roleOf(config).describe(config)}`;
-    return { exitCode: 0, lines: [...notes, running === undefined ? good : `${good}, which runs with pid ${running}`] };
+    return {
+      exitCode: 0,
+      isCman,
+      lines: [...notes, running === undefined ? good : `${good}, which runs with pid ${running}`],
+    };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     return { exitCode: error.exitCode, lines: error.message.split('\n') };

@@ -36,6 +36,7 @@ import { peerStatesPart } from '../daemon/parts/peer-states.js';
 import { recorderPart } from '../daemon/parts/recorder.js';
 import { pluginsPart, reloadPart } from '../daemon/parts/reload.js';
 import { diskSpacePart } from '../daemon/parts/disk-space.js';
+import { dutiesPart } from '../daemon/parts/duties.js';
 import { sbdPart } from '../daemon/parts/sbd.js';
 import { ringsPart } from '../features/rings/daemon/part.js';
 import { satelliteServerPart } from '../features/satellites/daemon/server-part.js';
@@ -85,6 +86,7 @@ export const ringNode: Role = {
     peersPart,
     sbdPart,
     diskSpacePart,
+    dutiesPart,
     actionsPart,
     portsPart,
     cmapPart,

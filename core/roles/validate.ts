@@ -8,6 +8,7 @@ import { silentLogger } from '../base/logger.js';
 import { hasPasswords } from '../base/passwords.js';
 import { decodeConfig } from '../platform/text/decode.js';
 import { printable } from '../base/printable.js';
+import { DUTIES } from '../daemon/config/cluster-conf/duties.js';
 import { thisHost } from '../daemon/config/host.js';
 import type { ClusterConfig } from '../daemon/config/model.js';
 import { isLocalAddress } from '../daemon/config/node-addresses.js';
@@ -27,6 +28,7 @@ import type { BundledHostCheck } from '../host/contract/plugin.js';
 import type { Logging } from '../daemon/log/logging.js';
 import { FileDisk } from '../platform/file-disk.js';
 import { findProcess } from '../platform/find-process.js';
+import { runningCorosync } from '../platform/running-corosync.js';
 import { ForeignState, ownershipOf } from '../daemon/state/ownership.js';
 import { tryDaemonNode } from './compose.js';
 import { roleOf } from './index.js';
@@ -60,14 +62,31 @@ export async function validate(candidate: Candidate, installed?: Installed): Pro
   const services = importServices(importContained, config, config.services).then(withImpliedOptional);
   // A plugin that cannot be imported is reported by the dry run as a start error.
   const imported = await services.catch(() => []);
+  // An operator checks a cluster.conf before the switch, while the old daemons still have their ports and their work.
+  const isStopped = installed?.isRunning === false;
+  const rivals = isStopped ? runningOriginals(config) : [];
+  if (rivals.length > 0) {
+    const text = `the old cluster runs here (${rivals.join(', ')}): stop it before you start this daemon`;
+    faults.push({ severity: 'warning', source: Source.HOST, text });
+  }
+  const replaced = DUTIES.filter(({ original }) => rivals.includes(original)).map(({ service }) => service);
+  const tried = services.then((all) => all.filter(({ request }) => !replaced.includes(request.plugin.service.name)));
+  tried.catch(() => undefined);
   if (hasAddon)
-    faults.push(...fatal(Source.START, await tryNode(config, services, installed?.isRunning === false && hasAddress)));
+    faults.push(...fatal(Source.START, await tryNode(config, tried, isStopped && hasAddress && rivals.length === 0)));
   if (hasAddon && installed) faults.push(...fatal(Source.HOST, await checkOwnership(config)));
   if (installed?.isStartOnly) return faults;
   const ofPlugins = await checkPlugins(candidate, imported);
   // A service knows the consequences of an unsafe quorum rule, so its warning replaces the general one.
   const isRepeated = ({ code }: Fault): boolean => ofPlugins.reportsOverlap && code === 'quorum-overlap';
   return [...faults.filter((fault) => !isRepeated(fault)), ...ofPlugins.faults];
+}
+
+/** The names of the cluster suite's daemons that run on this host, if the configuration is for cman. */
+function runningOriginals({ quorum }: ClusterConfig): string[] {
+  if (quorum.provider !== 'quorum_cman') return [];
+  const daemons = DUTIES.map(({ original }) => original).filter((name) => findProcess(name) !== undefined);
+  return runningCorosync() === undefined ? daemons : ['corosync', ...daemons];
 }
 
 /** A service that the file only implies gives way to a listed plugin with its name or id, which is no fault of the file. */

@@ -19,13 +19,13 @@ import {
   type ServiceEngine,
   type Sockets,
   type SyncParticipant,
-  type Timer,
 } from 'chorale/sdk/engine';
 import { SERVICE_IDS, responseMessage, type MessageView } from 'chorale/sdk/library';
 import { serveCcs } from './ccs/server.js';
 import { hasBit, setBit } from './libcman/fields.js';
 import { confchgPacket, eventPacket } from './libcman/packet.js';
 import { Reason } from './libcman/protocol.js';
+import { CatchUp } from './model/catch-up.js';
 import { commonPartOf, readConfiguration, type CmanConfiguration } from './model/configuration.js';
 import { checkVotes, needsDeviceVotes } from './model/departure.js';
 import { Membership } from './model/membership.js';
@@ -42,7 +42,7 @@ import {
   Parameter,
   textAt,
 } from './model/messages.js';
-import { ConfigurationUpdates, type Candidate } from './model/update.js';
+import { ConfigurationUpdates, type Candidate, type UpdateDependencies } from './model/update.js';
 import { RingLink } from './ring-link.js';
 import { Barriers } from './server/barriers.js';
 import { Commands } from './server/commands.js';
@@ -94,12 +94,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   private readonly clients = new Map<Client, Program>();
   private readonly portHolders = new Set<() => boolean>();
   private configuration: CmanConfiguration;
-  /** The newest configuration version seen on another node. */
-  private wantedVersion = 0;
-  private isCatchingUp = false;
-  /** The version that the log has already asked the operator to copy. */
-  private reportedVersion = 0;
-  private readonly retry: Timer;
+  private readonly catchUp: CatchUp;
   private hasRing = false;
   private isIntroduced = false;
   /** The nodes that left in the last transitional configuration. */
@@ -120,7 +115,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       send,
       decide: (report) => uses.seat.decide(report),
       stateChanged: () => this.notify(eventPacket(Reason.STATE_CHANGE, Number(this.membership.isQuorate))),
-      isOutdated: (version) => this.catchUp(version),
+      isOutdated: (version, id) => this.catchUp.seen(version, id),
       end: (cause) => this.end(cause),
       nowUs,
     });
@@ -139,14 +134,20 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
         this.link.whenDone(done);
       },
     });
-    this.updates = new ConfigurationUpdates({
+    const updating: UpdateDependencies = {
       nodeId,
       clock,
       log,
       membership: this.membership,
       link: this.link,
       inUse: () => ({ version: this.configuration.version, text: commonPartOf(this.configuration) }),
-      read: (done) => this.read(done),
+      read: (done, file) => this.read(done, file),
+    };
+    this.updates = new ConfigurationUpdates(updating);
+    this.catchUp = new CatchUp({
+      ...updating,
+      retryMs: () => this.configuration.reloadRetryMs,
+      caughtUp: () => this.introduceAgain(() => this.membership.configurationFailed(false)),
     });
     this.commands = new Commands({
       clock,
@@ -165,8 +166,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       end: (cause) => this.end(cause),
       nowUs,
     });
-    this.retry = clock.timer(() => this.catchUp(this.wantedVersion));
-    this.control.takeReloads((done) => this.updates.request(done));
+    this.control.takeReloads((done, file?: string) => this.updates.request(done, file));
   }
 
   start(): void {
@@ -201,7 +201,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     this.updates.end();
     this.shutdown.close();
     this.membership.device?.close();
-    this.retry.stop();
+    this.catchUp.stop();
   }
 
   /** The quorum device's vote for the previous ring counts until the device has evaluated the new one. */
@@ -383,6 +383,12 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       case Notice.WITHDRAWAL:
         this.updates.withdrawn(sender, message.u32(at + 4));
         return;
+      case Notice.FETCH:
+        this.catchUp.asked(sender);
+        return;
+      case Notice.FILE:
+        this.catchUp.received(textAt(message, at + 4));
+        return;
       case Notice.FENCE_STATUS: {
         const fenced = membership.nodes.seen(message.u32(at + 4));
         const isFenced = message.u8(at + 1) !== 0;
@@ -397,23 +403,6 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     else if (parameter === Parameter.NODE_VOTES) this.membership.setVotes(nodeId, value);
   }
 
-  /** Other nodes have a newer configuration. This node stays inquorate until it has loaded it too, and has announced its votes. */
-  private catchUp(version: number): void {
-    this.wantedVersion = Math.max(version, this.wantedVersion);
-    if (this.isCatchingUp) return;
-    this.isCatchingUp = true;
-    this.membership.configurationFailed(true);
-    this.read((next) => {
-      if (typeof next === 'string' || next.version < this.wantedVersion) this.isBehind();
-      else next.use((problem) => (problem === undefined ? this.caughtUp() : this.isBehind()));
-    });
-  }
-
-  private caughtUp(): void {
-    this.isCatchingUp = false;
-    this.introduceAgain(() => this.membership.configurationFailed(false));
-  }
-
   /** An introduction after this node's LEAVE would make it a member again, so a leaving node sends none. */
   private introduceAgain(delivered: () => void): void {
     if (this.shutdown.hasAnnounced) return;
@@ -421,19 +410,8 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     this.link.whenDone(delivered);
   }
 
-  private isBehind(): void {
-    this.isCatchingUp = false;
-    const { configuration, wantedVersion } = this;
-    const advice = `copy that file to this node, which has version ${configuration.version}`;
-    if (this.reportedVersion !== wantedVersion) {
-      this.context.log.log('error', `the cluster has version ${wantedVersion} of the configuration: ${advice}`);
-    }
-    this.reportedVersion = wantedVersion;
-    this.retry.start(configuration.reloadRetryMs);
-  }
-
-  /** Reads this node's configuration from its source. */
-  private read(done: (next: Candidate | string) => void): void {
+  /** Reads this node's configuration from its source, or a file that another node has sent. */
+  private read(done: (next: Candidate | string) => void, file?: string): void {
     this.control.readConfiguration((next) => {
       if (typeof next === 'string') return done(next);
       let configuration: CmanConfiguration;
@@ -447,6 +425,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
         text: commonPartOf(configuration),
         ...(next.refusal !== undefined && { refusal: next.refusal }),
         losses: next.losses,
+        fileInUse: next.fileInUse,
         count: () => this.count(configuration),
         use: (used) =>
           next.use((problem) => {
@@ -457,7 +436,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
             used(problem);
           }),
       });
-    });
+    }, file);
   }
 
   /** Votes set at run time stay if the cluster-wide part is unchanged. */

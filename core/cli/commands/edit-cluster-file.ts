@@ -29,3 +29,16 @@ export async function editClusterConfig(
   const { editFile } = await import('../../features/management/cli/edit-file.js');
   return editFile(context, change, options);
 }
+
+/**
+ * Gives all nodes a new configuration, as `chorale config push` does, and prints no result. Without `file` it is the daemon's own.
+ * @internal
+ */
+export async function pushClusterConfig(
+  context: CommandContext,
+  { file, allowDown, force, dryRun }: ConfigEditOptions & { readonly file?: string | undefined } = {},
+): Promise<{ readonly version: number; readonly notes: readonly string[]; readonly refusal?: string }> {
+  const { requestPush } = await import('../../features/management/cli/manage.js');
+  const options = { ...(allowDown && { allowDown }), ...(force && { force }), ...(dryRun && { dryRun }) };
+  return requestPush('push', file, options, context);
+}

@@ -32,6 +32,8 @@ export interface PushRequest {
   readonly previous?: boolean;
   /** @internal The id of the entry of the history that a rollback reverses. Default: the last change of the settings. */
   readonly reverses?: string;
+  /** @internal The caller's credentials for an LDAP directory. Default: the daemon's. */
+  readonly bind?: { readonly name: string; readonly password: string };
   /** @internal The caller, for the history. */
   readonly user?: string;
   readonly ticket?: string;

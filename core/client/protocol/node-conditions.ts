@@ -209,6 +209,11 @@ export const NODE = defineConditions({
     text: 'this node runs without service "{name}": {cause}; when that is corrected, run: chorale reload',
     notes: 'Its plugin could not be loaded at the [start](troubleshooting.md#the-daemon-does-not-start).',
   },
+  'config-unserved': {
+    severity: 'critical',
+    text: '{consequence}, because neither Pacemaker nor the original {original} runs for <{element}>: start one, or load {plugin}',
+    notes: 'The daemon has [left that work to them](compatibility/cluster-conf.md#fencing-and-services).',
+  },
   'service-bugs': {
     severity: 'warning',
     text: 'service {service} had {bugs} bugs: see the log',

@@ -40,6 +40,10 @@ export interface Environment {
   tolerates?(key: string, value: string | undefined): boolean;
   /** @internal The one of these that has the node's state. Default: Chorale's. */
   locateState?(dirs: StandardDirs): string;
+  /** @internal The path of an installed program. */
+  findProgram?(name: string): string | undefined;
+  /** @internal The text of Pacemaker's CIB, if the host has one. */
+  pacemakerConfiguration?(): Promise<string | undefined>;
   hasDirectory(path: string): boolean;
   /** All that are configured, those of working interfaces first. */
   localAddresses(): readonly LocalAddress[];

@@ -16,6 +16,8 @@ import type { Environment, LocalAddress, NumericAddress } from './environment.js
 const run = promisify(execFile);
 /** An LDAP server that does not answer must not hold up a start. */
 const NSS_TIMEOUT_MS = 10_000;
+const CIB = '/var/lib/pacemaker/cib/cib.xml';
+const DAEMON_DIRECTORIES = ['/usr/local/sbin', '/usr/sbin', '/sbin'];
 
 /**
  * The real host.
@@ -29,6 +31,8 @@ export function thisHost(instance?: string): Environment {
     workingDirectory: process.cwd(),
     variables: process.env,
     locateState: (dirs) => locateState(dirs).directory,
+    findProgram,
+    pacemakerConfiguration: () => readFile(CIB, 'utf8').catch(() => undefined),
     hasDirectory: (path) => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true,
     localAddresses,
     resolve: resolveName,
@@ -44,6 +48,11 @@ function stateHome(): Pick<Environment, 'stateHome'> {
   if (process.getuid?.() === 0) return {};
   const named = process.env['XDG_STATE_HOME'];
   return { stateHome: join(named && isAbsolute(named) ? named : join(homedir(), '.local/state'), 'chorale') };
+}
+
+function findProgram(name: string): string | undefined {
+  const directories = [...(process.env['PATH'] ?? '').split(':').filter(isAbsolute), ...DAEMON_DIRECTORIES];
+  return directories.map((directory) => join(directory, name)).find((path) => attempt(() => statSync(path).isFile()));
 }
 
 function localAddresses(): readonly LocalAddress[] {

@@ -1,3 +1,5 @@
+import { fstatSync } from 'node:fs';
+import { attempt } from '../../base/errors.js';
 import { RATE_LIMIT_PERIOD_MS, RateLimit } from '../../base/log-limits.js';
 import { subsystemKey } from '../../base/subsystems.js';
 import { ConfigError } from '../config/errors.js';
@@ -51,6 +53,8 @@ export interface Logging {
 export interface SinkFactory {
   stderr(): Sink;
   syslog(): Sink;
+  /** @internal Standard error is systemd's journal, which also gets the lines for syslog. */
+  readonly sharesJournal?: boolean;
   /** @throws the system's error if the file cannot be written */
   file(path: string): Sink;
 }
@@ -79,8 +83,15 @@ export function hostSinks(identity: LogIdentity, isStarting = () => false): Sink
   return {
     stderr: () => new DescriptorSink(STDERR_FD),
     syslog: () => new SyslogSink(identity),
+    sharesJournal: isJournal(STDERR_FD),
     file: (path) => new FileSink(path, isStarting()),
   };
+}
+
+/** A child inherits the variable also with another standard error, so systemd names the stream's device and inode in it. */
+function isJournal(descriptor: number): boolean {
+  const stats = attempt(() => fstatSync(descriptor, { bigint: true }));
+  return stats !== undefined && process.env['JOURNAL_STREAM'] === `${stats.dev}:${stats.ino}`;
 }
 
 /** One target of one subsystem: lines up to this rank go there. */
@@ -253,7 +264,11 @@ class TargetedLogging implements Logging {
   private routesOf(subsystem: string, override?: Pick<LogTargets, 'debug'>): Route[] {
     const settings = { ...(this.logging.subsystems.get(subsystemKey(subsystem)) ?? this.logging), ...override };
     const facility = FACILITY_NAMES.indexOf(settings.syslogFacility);
-    return destinationsOf(settings).map((key) => {
+    const isRepeated =
+      this.sinks.sharesJournal === true &&
+      settings.toSyslog &&
+      effectiveRank(settings, settings.syslogPriority) >= effectiveRank(settings, settings.logfilePriority);
+    return destinationsOf({ ...settings, toStderr: settings.toStderr && !isRepeated }).map((key) => {
       const priority = key === SYSLOG ? settings.syslogPriority : settings.logfilePriority;
       return { target: this.targets.get(key)!, style: styleOf(key), rank: effectiveRank(settings, priority), facility };
     });

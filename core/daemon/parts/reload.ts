@@ -50,6 +50,14 @@ export const reloadPart = definePart('reload', {
   create: (daemon, uses) => new Reloader(daemon, uses),
 });
 
+/** A node's side of the distribution of a cluster.conf. Files are in base64. */
+export interface FileExchange {
+  /** Rejects unless this node can run the file and store it. */
+  accept(file: string): Promise<{ config: ClusterConfig; text: string; install(): Promise<void> }>;
+  /** Undefined if the file has been edited, or may not be sent. */
+  fileInUse(): Promise<string | undefined>;
+}
+
 export class Reloader implements Part {
   /** The configuration as it was last read, with the settings that wait for a restart. */
   loaded: ClusterConfig;
@@ -57,6 +65,9 @@ export class Reloader implements Part {
   loadedText: string | undefined;
   /** While set, reloads use it in place of the file. */
   substitute: ClusterConfig | undefined;
+  /** Set if the configuration is a cluster.conf. */
+  exchange: FileExchange | undefined;
+  private readonly installs = new WeakMap<ClusterConfig, () => Promise<void>>();
   private pending: readonly string[] = [];
   /** The result of the last reload, for the operator. */
   private outcome = '';
@@ -86,23 +97,25 @@ export class Reloader implements Part {
   }
 
   /** Goes through the cfg service, so that votequorum and clients that track `config.*` keys notice. */
-  request(force = false): Promise<string> {
+  request(force = false, file?: string): Promise<string> {
     if (force) this.forced++;
     return new Promise<string>((resolve, reject) => {
       const cfg = cfgOf(this.daemon)!;
       // The service queues reloads, and calls this at the end of ours.
       const done = (error: number, problem = this.outcome): void =>
         error === CsErrorCode.OK ? resolve(this.outcome) : reject(new Error(problem));
-      this.uses.recorder.command('reloadHere', null, () => cfg.reloadHere(done));
+      this.uses.recorder.command('reloadHere', file === undefined ? null : { file }, () => cfg.reloadHere(done, file));
     }).finally(() => force && this.forced--);
   }
 
   /** Reads and checks the configuration for a service. Calls are answered in order. */
-  readonly readNext: NonNullable<CfgActions['readNext']> = (done) => {
+  readonly readNext: NonNullable<CfgActions['readNext']> = (done, file) => {
     this.reading = this.reading.then(async () => {
-      const read = await this.check();
+      const read = { ...(await this.check(file)), fileInUse: await this.exchange?.fileInUse() };
       const recorded = { ...read, ...(read.config && { config: withoutKey(read.config) }) };
-      this.uses.recorder.command('nextRead', recorded, () => done(read.config, read.problem, read.losses));
+      this.uses.recorder.command('nextRead', recorded, () =>
+        done(read.config, read.problem, read.losses, read.fileInUse),
+      );
     });
   };
 
@@ -118,6 +131,8 @@ export class Reloader implements Part {
     };
     this.isRunning = true;
     try {
+      const install = read && this.installs.get(read);
+      if (install !== undefined) await install();
       // Before anything slow: the other nodes change their keys now.
       const { keys, readEncryption } = network;
       // Awaited in either case, because the caller is inside a recorded input, and those do not nest.
@@ -151,13 +166,17 @@ export class Reloader implements Part {
     }
   }
 
-  private async check(): Promise<DaemonCommands['nextRead']> {
+  /** Reads the configuration, or a pushed file, and finds what a reload would object to. */
+  async check(file?: string): Promise<DaemonCommands['nextRead']> {
     let config: ClusterConfig | undefined;
     try {
-      config = this.substitute ?? (await this.read());
+      if (file !== undefined && this.exchange === undefined) throw new Error('it does not run a cluster.conf');
+      const pushed = file === undefined ? undefined : await this.exchange!.accept(file);
+      if (pushed !== undefined) this.installs.set(pushed.config, pushed.install);
+      config = pushed?.config ?? this.substitute ?? (await this.read());
       const next = reloadConfig(this.daemon.config, config).config;
       for (const part of this.daemon.parts) await part.checkReload?.(next);
-      const losses = await this.lossesOf(next, await this.readText());
+      const losses = await this.lossesOf(next, pushed?.text ?? (await this.readText()));
       return { config, ...(losses !== undefined && { losses }) };
     } catch (error) {
       return { ...(config && { config }), problem: messageOf(error) };

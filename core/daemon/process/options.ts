@@ -109,7 +109,7 @@ export function daemonProgram(): Command {
     .option('-f, --foreground', 'stay in the foreground')
     .option(
       '-c, --config <file>',
-      'corosync.conf or cluster.conf, ldap://HOST/BASE or module:PATH',
+      'corosync.conf or cluster.conf, ldap://HOST/BASE or module:PATH; /etc/cluster/cluster.conf is read if the default is missing',
       DEFAULT_CONFIG_FILE,
     )
     .option(

@@ -147,8 +147,8 @@ export class ReplayedDaemon {
       host.codes.offer(service, plugin && { ...host.requestOf(service), plugin });
     },
     accessChanged: (changes) => changeAccess(this.daemon, changes),
-    nextRead: ({ config, problem, losses }) => this.readers.shift()?.(config, problem, losses),
-    reloadHere: () => cfgOf(this.daemon)!.reloadHere(() => undefined),
+    nextRead: ({ config, problem, losses, fileInUse }) => this.readers.shift()?.(config, problem, losses, fileInUse),
+    reloadHere: (pushed) => cfgOf(this.daemon)!.reloadHere(() => undefined, pushed?.file),
     reloadKey: (key) => {
       // Old recordings do not name the key.
       if (key !== null) this.keys.load(key.wanted);

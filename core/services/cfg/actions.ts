@@ -26,9 +26,12 @@ export interface CfgActions {
   reload(progress: ReloadProgress, next?: NextKeys): void;
   /**
    * Reads the configuration without applying it; may be asynchronous. `problem` is the reason why it cannot be applied or, without
-   * `next`, read. `losses` is the reason why this node must not begin that change.
+   * `next`, read. `losses` is the reason why this node must not begin that change. See `NodeControl` for the two files.
    */
-  readNext?(done: (next: NextKeys | undefined, problem?: string, losses?: string) => void): void;
+  readNext?(
+    done: (next: NextKeys | undefined, problem?: string, losses?: string, fileInUse?: string) => void,
+    file?: string,
+  ): void;
   /** The keys that encrypt the ring's packets, if any. */
   readonly keys?: KeyStore;
   /** Reopens the log files after rotation. Returns a cs_error_t. */

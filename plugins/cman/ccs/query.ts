@@ -51,8 +51,8 @@ export function valuesOf(
       return [...predicates.matchAll(PREDICATES)].reduce(narrow, named);
     });
   }
-  // Elements have no text, so a query for children returns their names.
-  return query.includes('child::*') ? elements.map(([name]) => `${name}=`) : [];
+  // Elements have no text, but scripts test for one by whether its query succeeds.
+  return elements.map(([name]) => (query.includes('child::*') ? `${name}=` : ''));
 }
 
 /** Ignores inherited properties such as `constructor`. */

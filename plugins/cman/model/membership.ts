@@ -14,7 +14,7 @@ export interface MembershipListener {
   /** Notifies clients of a state change. */
   stateChanged(): void;
   /** Another node has a newer configuration. */
-  isOutdated(version: number): void;
+  isOutdated(version: number, nodeId: number): void;
   /** Stops the daemon. */
   end(cause: string): void;
   nowUs(): bigint;
@@ -148,7 +148,8 @@ export class Membership {
   }
 
   private admit(node: CmanNode, transition: Transition): void {
-    if (transition.configVersion > this.configuration.version) this.listener.isOutdated(transition.configVersion);
+    if (transition.configVersion > this.configuration.version)
+      this.listener.isOutdated(transition.configVersion, node.id);
     node.isDirty = transition.isDirty;
     if (this.configuration.refusesDirty && this.isRefused(node, transition)) return;
     const { fencing } = node;

@@ -19,6 +19,9 @@ export const Notice = {
   WITHDRAWAL: 14,
   /** As TRANSITION, on a ring where the node has introduced itself before. */
   INTRODUCTION: 15,
+  /** Asks the target for the cluster.conf that it runs. */
+  FETCH: 16,
+  FILE: 17,
 } as const;
 
 export const Parameter = { EXPECTED_VOTES: 1, NODE_VOTES: 2 } as const;
@@ -125,15 +128,23 @@ export interface Proposal {
   readonly ring: number;
   readonly version: number;
   readonly text: string;
+  /** The whole cluster.conf in base64, if the nodes are to take it instead of reading their own. */
+  readonly file?: string | undefined;
 }
 
-export function encodeProposal({ number, ring, version, text }: Proposal): Uint8Array {
-  return concat([numbers(Notice.PROPOSAL, number, version, ring), new TextEncoder().encode(text)]);
+/** The file follows the text's terminator, so a node that does not know it reads its own, and names that in its refusal. */
+export function encodeProposal({ number, ring, version, text, file }: Proposal): Uint8Array {
+  const texts = file === undefined ? text : `${text}\0${file}`;
+  return concat([numbers(Notice.PROPOSAL, number, version, ring), new TextEncoder().encode(texts)]);
 }
 
 export function decodeProposal(message: MessageView, at: number): Proposal {
-  const text = textAt(message, at + 16);
-  return { number: message.u32(at + 4), version: message.u32(at + 8), ring: message.u32(at + 12), text };
+  const [text, file] = new TextDecoder().decode(message.copy(at + 16, message.length - at - 16)).split('\0');
+  return { number: message.u32(at + 4), version: message.u32(at + 8), ring: message.u32(at + 12), text: text!, file };
+}
+
+export function encodeFile(file: string): Uint8Array {
+  return concat([numbers(Notice.FILE), new TextEncoder().encode(file)]);
 }
 
 /** Whether a node can use what another one has proposed. */

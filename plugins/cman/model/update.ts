@@ -12,6 +12,8 @@ export interface Candidate {
   readonly refusal?: string;
   /** Why this node does not propose it. */
   readonly losses?: string | undefined;
+  /** The file that this node runs, if it may be sent. */
+  readonly fileInUse?: string | undefined;
   /** Applies its votes. */
   count(): void;
   /** Applies it to the whole node; `done` receives any error. */
@@ -28,8 +30,8 @@ export interface UpdateDependencies {
   readonly membership: Membership;
   readonly link: RingLink;
   inUse(): Pick<Candidate, 'version' | 'text'>;
-  /** Reads this node's configuration; a string is an error message. */
-  read(done: (next: Candidate | string) => void): void;
+  /** Reads this node's configuration, or a pushed file; a string is an error message. */
+  read(done: (next: Candidate | string) => void, file?: string): void;
 }
 
 /** A proposal that the nodes are answering. */
@@ -47,10 +49,11 @@ const ANSWER_MS = 8000;
 
 /**
  * Applies a new configuration on all members at the same point of the message order, or on none. One node proposes its file, each
- * member checks that its own matches, and the last answer decides.
+ * member checks that its own matches, and the last answer decides. A pushed file travels in the proposal, and replaces each member's
+ * own at that point.
  */
 export class ConfigurationUpdates {
-  private readonly requests: Done[] = [];
+  private readonly requests: { readonly done: Done; readonly file: string | undefined }[] = [];
   private proposals = 0;
   private offered: Candidate | undefined;
   private round: Round | undefined;
@@ -60,9 +63,9 @@ export class ConfigurationUpdates {
     this.limit = dependencies.clock.timer(() => dependencies.link.sendSafe(encodeWithdrawal(this.proposals)));
   }
 
-  /** Requests a reload of this node's configuration. Requests run one at a time. */
-  request(done: Done): void {
-    this.requests.push(done);
+  /** Requests a reload of this node's configuration, or the switch to a pushed file. Requests run one at a time. */
+  request(done: Done, file?: string): void {
+    this.requests.push({ done, file });
     if (this.requests.length === 1) this.begin();
   }
 
@@ -75,7 +78,8 @@ export class ConfigurationUpdates {
     }
     if (this.round !== undefined) {
       if (!isOwn) return;
-      if (this.round.text === proposal.text) this.round.isWaitedFor = true;
+      const isSame = this.round.text === proposal.text && [undefined, this.round.file].includes(proposal.file);
+      if (isSame) this.round.isWaitedFor = true;
       else this.finish(`the nodes are about to use version ${this.round.version} of the configuration: try again`);
       return;
     }
@@ -119,18 +123,25 @@ export class ConfigurationUpdates {
   private begin(): void {
     const { dependencies } = this;
     const ring = dependencies.membership.messageRing;
+    const { file } = this.requests[0]!;
     dependencies.read((next) => {
       if (typeof next === 'string') this.finish(next);
       else if (next.refusal !== undefined) this.finish(next.refusal);
+      else if (file !== undefined && next.version <= dependencies.inUse().version) this.finish(this.outdated);
       else if (next.losses !== undefined) this.finish(next.losses);
       else if (next.text === dependencies.inUse().text) next.use((problem) => this.finish(problem));
       else {
         this.offered = next;
         dependencies.link.sendSafe(
-          encodeProposal({ number: ++this.proposals, ring, version: next.version, text: next.text }),
+          encodeProposal({ number: ++this.proposals, ring, version: next.version, text: next.text, file }),
         );
       }
-    });
+    }, file);
+  }
+
+  /** A pushed file can differ from the one in use in anything, so only its version tells them apart. */
+  private get outdated(): string {
+    return `version ${this.dependencies.inUse().version} of the configuration is in use: raise config_version above it`;
   }
 
   /** The membership changed before the decision. Retry only if still quorate, or the change could create a second majority. */
@@ -141,16 +152,17 @@ export class ConfigurationUpdates {
 
   private finish(problem?: string): void {
     this.offered = undefined;
-    this.requests.shift()?.(problem);
+    this.requests.shift()?.done(problem);
     if (this.requests.length > 0) this.begin();
   }
 
   private prepare(round: Round): void {
     const { dependencies, offered } = this;
-    const { proposer, number, text } = round;
+    const { proposer, number, version, text, file } = round;
     const answer = (problem = ''): void => dependencies.link.sendSafe(encodeAnswer({ proposer, number, problem }));
-    if (text === dependencies.inUse().text) answer();
-    else if (offered?.text === text) {
+    if (file !== undefined && version <= dependencies.inUse().version) answer(this.outdated);
+    else if (text === dependencies.inUse().text) answer();
+    else if (offered?.text === text && this.requests[0]!.file === file) {
       round.next = offered;
       answer();
     } else {
@@ -159,7 +171,7 @@ export class ConfigurationUpdates {
         const problem = typeof next === 'string' ? next : problemOf(next, round);
         if (problem === undefined) round.next = next as Candidate;
         answer(problem);
-      });
+      }, file);
     }
   }
 

@@ -66,6 +66,8 @@ export class Member {
   /** An introduction has been delivered on this ring, so all members have the state that this node acts on. */
   private isIntroduced = false;
   private readonly released = new Set<number>();
+  /** With `await_members`: the nodes that were on the ring without this service before it began, and have not been fenced since. */
+  private readonly unmanaged = new Set<number>();
   private watched: Fencing | undefined;
   private originals: readonly number[] | undefined;
   private wasQuorate = false;
@@ -129,6 +131,8 @@ export class Member {
     const { awaited } = this.dependencies.absence;
     if (awaited.length > 0)
       return `services may have been disabled or changed while it was away: start the resource manager on ${names(awaited)}, or run "chorale accept-loss rgmanager"`;
+    if (this.unmanaged.size > 0)
+      return `${names([...this.unmanaged])} may run services without the resource manager: upgrade or reload the daemon there, or fence the node`;
     if (fencing !== undefined)
       return fencing.mayStartWork ? undefined : 'it waits for fencing: see "chorale fence status"';
     const { nodes, hasServed } = cluster().state;
@@ -208,6 +212,7 @@ export class Member {
     this.watchFencing();
     this.originals = this.dependencies.originalNodes() ?? this.originals;
     this.checkQuorum(cluster);
+    this.followUnmanaged(cluster);
     if (
       !this.isOnRing ||
       context.ring.synchronizing ||
@@ -239,6 +244,16 @@ export class Member {
     const { fencing } = this;
     if (fencing !== this.watched) fencing?.watch?.(this.fencingChanged);
     this.watched = fencing;
+  }
+
+  private followUnmanaged({ state: { nodes, hasServed } }: Cluster): void {
+    const { context, configurations } = this.dependencies;
+    const { unmanaged, fencing } = this;
+    if (hasServed || context.settings['await_members'] !== 'yes') return unmanaged.clear();
+    for (const { nodeId } of configurations.latest?.policy.nodes ?? []) {
+      if (nodeId in nodes || fencing?.stateOf(nodeId) === 'fenced') unmanaged.delete(nodeId);
+      else if (context.ring.servicesOf?.(nodeId) !== undefined) unmanaged.add(nodeId);
+    }
   }
 
   private checkQuorum(cluster: Cluster): void {

@@ -1,7 +1,9 @@
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { BASE, hasSlapd, TestDirectory } from '../daemon/config/slapd.js';
+import { convertConfig } from '../../../core/daemon/config/convert/convert.js';
+import { thisHost } from '../../../core/daemon/config/host.js';
+import { ADMINISTRATOR, BASE, hasSlapd, TestDirectory } from '../daemon/config/slapd.js';
 import { TestCluster } from './processes.js';
 
 describe('choraled with an LDAP server', () => {
@@ -13,11 +15,13 @@ describe('choraled with an LDAP server', () => {
     cluster = await TestCluster.make();
   });
   after(async () => {
+    delete process.env['COROSYNC_LDAP_BINDDN'];
+    delete process.env['COROSYNC_LDAP_BINDPWD'];
     await cluster?.close();
     await directory?.stop();
   });
 
-  it('reloads by itself when the version there is another', async () => {
+  it('reloads an edited tree on command, and stores a pushed file', async () => {
     const runDirectory = join(cluster!.directory, 'cman');
     mkdirSync(runDirectory);
     const [, port] = /mcastport: (\d+)/.exec(readFileSync(cluster!.configFile(1), 'utf8'))!;
@@ -38,8 +42,19 @@ describe('choraled with an LDAP server', () => {
     await daemon.synchronized();
     await directory!.replace(`cn=totem,${root}`, 'rhcsToken', '8000');
     await directory!.replace(root, 'rhcsConfig-version', '2');
-    await daemon.log.find(/configuration reloaded from ldap:/);
-    const { stdout } = await cluster!.command(1, 'cmap', 'get', 'runtime.config.totem.token');
-    expect(stdout).to.contain('8000');
+    await cluster!.command(1, 'reload');
+    const token = async () => (await cluster!.command(1, 'cmap', 'get', 'runtime.config.totem.token')).stdout;
+    expect(await token()).to.contain('8000');
+
+    const file = join(cluster!.directory, 'cluster.conf');
+    const { text } = await convertConfig(`${directory!.url}/${BASE}`, thisHost(), { to: 'cluster.conf' });
+    writeFileSync(file, text.replace('config_version="2"', 'config_version="3"').replace('"8000"', '"9000"'));
+    Object.assign(process.env, {
+      COROSYNC_LDAP_BINDDN: ADMINISTRATOR.name,
+      COROSYNC_LDAP_BINDPWD: ADMINISTRATOR.password,
+    });
+    const { stdout, stderr } = await cluster!.command(1, 'config', 'push', file);
+    expect(stdout, stderr).to.contain('All nodes use version 3');
+    expect(await token()).to.contain('9000');
   });
 });

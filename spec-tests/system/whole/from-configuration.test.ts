@@ -107,7 +107,7 @@ describe('SimulatedCluster.fromConfiguration', () => {
     await form(Buffer.from(`\ufeff${CLUSTER_CONF}`, 'utf16le'));
     expect(cluster.nodeIds).to.deep.equal([7, 9]);
     expect(servicesOf(9)).to.include.members(['cman', 'ckpt']);
-    await rejects(cluster.settled(cluster.daemon(7).push(CLUSTER_CONF)), /manage_config/);
+    await rejects(cluster.settled(cluster.daemon(7).push(CLUSTER_CONF)), /raise config_version/);
   });
 
   it('loads a plugin from the directory at a reload, and writes nothing there', async () => {

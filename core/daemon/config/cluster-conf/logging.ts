@@ -1,7 +1,9 @@
+import { findDirective } from '../../../base/directives/index.js';
 import { SEVERITIES } from '../../../base/logger.js';
 import { assignment, section, type Section } from '../directive-tree.js';
 import { childrenOf, type Attribute, type ClusterElement } from './element.js';
 import { assignmentsOf, copied } from './copies.js';
+import { loads } from './services.js';
 
 /** cman's log directory. */
 export const LOG_DIRECTORY = '/var/log/cluster';
@@ -15,7 +17,11 @@ const FENCE = { service: 'chorale/fence', daemon: 'fenced', subsystem: 'FENCE' }
 const RESOURCE_MANAGER = { service: 'chorale/rgmanager', daemon: 'rgmanager', subsystem: 'RGMANAGER' };
 
 /** The logging section of this daemon, and those of its subsystems and of other daemons. */
-export function loggingSections(cluster: ClusterElement, hasLogDirectory: boolean): Section[] {
+export function loggingSections(
+  cluster: ClusterElement,
+  services: readonly Section[],
+  hasLogDirectory: boolean,
+): Section[] {
   const all = childrenOf(cluster, 'logging');
   const { origin } = all[0] ?? cluster;
   const daemons = all.flatMap((logging) => childrenOf(logging, 'logging_daemon'));
@@ -39,8 +45,14 @@ export function loggingSections(cluster: ClusterElement, hasLogDirectory: boolea
       ...assignmentsOf(keys),
       ...(keys.get('debug')?.value === 'on' && !keys.has('to_stderr') ? [assignment('to_stderr', 'yes', origin)] : []),
       ...subsystems.map((element) => copied(element, 'logger_subsys')),
-      ...serviceLogging(cluster, FENCE, keys.get('debug'), []),
-      ...serviceLogging(cluster, RESOURCE_MANAGER, keys.get('debug'), resourceManagerKeys(cluster, hasLogDirectory)),
+      ...serviceLogging(cluster, services, FENCE, keys.get('debug'), []),
+      ...serviceLogging(
+        cluster,
+        services,
+        RESOURCE_MANAGER,
+        keys.get('debug'),
+        resourceManagerKeys(cluster, hasLogDirectory),
+      ),
       ...daemons.filter((daemon) => !isOwn(daemon)).map((element) => copied(element)),
     ]),
   ];
@@ -51,6 +63,7 @@ const valueOf = ({ attributes }: ClusterElement, key: string): string | undefine
 /** A service takes over the overrides of the daemon that it replaces, unless it has its own. */
 function serviceLogging(
   cluster: ClusterElement,
+  services: readonly Section[],
   { service, daemon, subsystem }: typeof FENCE,
   debug: Attribute | undefined,
   defaults: readonly (readonly [string, Attribute])[],
@@ -59,12 +72,13 @@ function serviceLogging(
   const overrides = all.filter((element) => element.name === 'logging_daemon' && valueOf(element, 'name') === daemon);
   const origin = overrides[0]?.origin ?? defaults[0]?.[1].origin;
   if (origin === undefined || all.some((element) => valueOf(element, 'subsys')?.toUpperCase() === subsystem)) return [];
-  if (!childrenOf(cluster, 'service').some((element) => valueOf(element, 'name') === service)) return [];
+  if (!loads(services, service)) return [];
   // A subsystem does not inherit `debug`, but a daemon did.
   const keys = new Map<string, Attribute>([
     ...(debug === undefined ? [] : [['debug', debug] as const]),
     ...defaults,
-    ...overrides.flatMap(({ attributes }) => [...attributes]),
+    // The daemon's own section reports an unknown attribute.
+    ...overrides.flatMap(({ attributes }) => [...attributes].filter(([key]) => findDirective(`logging.${key}`))),
     ['subsys', { value: subsystem, origin }],
   ]);
   keys.delete('name');

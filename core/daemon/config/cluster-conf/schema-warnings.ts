@@ -1,18 +1,19 @@
+import type { Section } from '../directive-tree.js';
 import type { Report } from '../errors.js';
 import { nearest, normalizeName } from '../../../base/nearest.js';
 import { meantWord } from '../text/words.js';
-import { childrenOf, type ClusterElement } from './element.js';
+import type { ClusterElement } from './element.js';
 import { AGENT_RESOURCE, CLUSTER, RESOURCES, entryIn, rulesFrom, type ElementRule, type ValueRule } from './schema.js';
+import { loads } from './services.js';
 
 /** Limits the costly search for suggestions in a file full of unknown names. */
 const MAX_WARNINGS = 200;
 const RULES = rulesFrom('cluster', CLUSTER);
 
 /** Warns of what the schema does not allow. These are no errors, because cman's daemons ignore such names, and the file may be in use. */
-export function warnOfSchemaViolations(cluster: ClusterElement, report: Report): void {
-  const services = childrenOf(cluster, 'service').map(({ attributes }) => attributes.get('name')?.value);
+export function warnOfSchemaViolations(cluster: ClusterElement, services: readonly Section[], report: Report): void {
   // The resource manager checks its element itself, with the metadata of the installed agents.
-  const children = cluster.children.filter(({ name }) => name !== 'rm' || !services.includes('chorale/rgmanager'));
+  const children = cluster.children.filter(({ name }) => name !== 'rm' || !loads(services, 'chorale/rgmanager'));
   new SchemaCheck(report).element({ ...cluster, children }, CLUSTER);
 }
 

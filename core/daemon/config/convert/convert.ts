@@ -1,5 +1,8 @@
 import { buildConfig } from '../build.js';
+import { DUTIES } from '../cluster-conf/duties.js';
+import { loads } from '../cluster-conf/services.js';
 import { collect } from '../collect.js';
+import type { Section } from '../directive-tree.js';
 import type { Environment } from '../environment.js';
 import { Report } from '../errors.js';
 import { isOpenaisFile } from '../openais/detect.js';
@@ -62,7 +65,10 @@ export async function convertConfig(
   const remarks = (): string[] => [...report.warnings, ...[pairNotice(config)].filter((text) => text !== undefined)];
   if (format === 'corosync.conf') {
     if ('cluster' in content) warnOfOmittedElements(content.cluster, report);
-    return { text: corosyncConfText('root' in content ? content.root : root, report), remarks: remarks() };
+    return {
+      text: corosyncConfText('root' in content ? content.root : withoutDuties(root), report),
+      remarks: remarks(),
+    };
   }
   const cluster = 'cluster' in content ? content.cluster : clusterOf(root, config, report);
   return {
@@ -70,4 +76,11 @@ export async function convertConfig(
     ...(format === 'ldif' && { ldif: ldifText(cluster, base) }),
     remarks: remarks(),
   };
+}
+
+/** Fence devices and services are not converted, so the plugins that they imply would have nothing to do. */
+function withoutDuties(root: Section): Section {
+  const isDuty = (item: Section['items'][number]): boolean =>
+    item.kind === 'section' && item.isImplied === true && DUTIES.some(({ plugin }) => loads([item], plugin));
+  return { ...root, items: root.items.filter((item) => !isDuty(item)) };
 }

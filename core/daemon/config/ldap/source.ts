@@ -1,32 +1,51 @@
 import { readFile } from 'node:fs/promises';
 import { connect, isIP } from 'node:net';
 import type { ConnectionOptions, SecureContext } from 'node:tls';
-import type { ClientOptions, Entry } from 'ldapts';
+import type { ClientOptions } from 'ldapts';
 import { messageOf } from '../../../base/errors.js';
+import type { ClusterElement } from '../cluster-conf/element.js';
 import type { Environment } from '../environment.js';
 import { ConfigError, type Report } from '../errors.js';
 import { isLoopback } from '../http.js';
 import type { ConfigSource, SourceContent, Watcher } from '../sources/source.js';
 import { parseInteger } from '../values.js';
 import { ldapAuthorities } from './authorities.js';
-import { clusterOfEntries, type DirectoryEntry } from './tree.js';
+import { takeDigest, type Integrity } from './digest.js';
+import { Directory, ENTRIES, SIZE_LIMIT_EXCEEDED, hasCode } from './directory.js';
+import { clusterOfEntries } from './tree.js';
 
 /** Bounds the delay that an unresponsive server adds to startup. */
 const TIMEOUT_MS = 5000;
 const POLL_MS = 5000;
-/** Names of the cluster's entry, as used by export tools and in examples. */
-const ENTRIES = ['name=cluster', 'cn=cluster'];
+/** A reload that the nodes refuse is repeated after twice as many polls each time, up to this many. */
+const MAX_PAUSE_POLLS = 64;
 /** The socket for `ldapi://` without a path. */
 const DEFAULT_SOCKET = '/var/run/ldapi';
 /** The fourth field behind the base holds a URL's extensions (RFC 4516). */
 const START_TLS = /^(\?[^?]*){3}\?(.*,)?!?starttls(,|$)/i;
 
+const UNREACHABLE = /\b(ENETUNREACH|EHOSTUNREACH|EAI_AGAIN|ENOTFOUND|ETIMEDOUT|Connection timeout)\b/;
+const PARTIAL =
+  'the entries do not match their digest: wait until all are stored, or raise config_version after an edit of single entries';
+
+interface Server {
+  readonly url: string;
+  readonly usesStartTls: boolean;
+}
+
+export interface Credentials {
+  readonly name: string | undefined;
+  readonly password: string | undefined;
+}
+
 /** A cluster.conf stored in LDAP under `ldap://HOST/BASE`. */
 export class LdapSource implements ConfigSource {
   readonly name: string;
-  private readonly server: string;
+  /** The one that has answered last comes first. */
+  private servers: readonly Server[];
   private readonly base: string;
-  private readonly usesStartTls: boolean;
+  /** The start of the names in messages. */
+  private readonly prefix: string;
   /** Built when the configuration is read, because parsing the certificates at each poll would block the event loop. */
   private trust: { secureContext?: SecureContext } | undefined;
 
@@ -38,21 +57,31 @@ export class LdapSource implements ConfigSource {
   ) {
     const { variables = {} } = environment;
     const named = urlOf(url);
-    const fallback = urlOf(variables['COROSYNC_LDAP_URL'] || 'ldap://localhost');
+    // As for libldap, spaces or commas separate several URLs. A base may have both, so each URL begins with its scheme.
+    const listed = (variables['COROSYNC_LDAP_URL']?.trim() || 'ldap://localhost').split(/[\s,]+(?=ldap[si]?:\/\/)/i);
     // The environment must not turn a local socket into a network connection.
-    const { protocol, host, search } = named.host === '' && named.protocol !== 'ldapi:' ? fallback : named;
-    this.server = `${protocol}//${host || (protocol === 'ldapi:' ? encodeURIComponent(DEFAULT_SOCKET) : 'localhost')}`;
-    this.usesStartTls = protocol === 'ldap:' && [named.search, search].some((text) => START_TLS.test(text));
+    const urls = named.host === '' && named.protocol !== 'ldapi:' ? listed.map(urlOf) : [named];
+    this.servers = urls.map(({ protocol, host, search }) => ({
+      url: `${protocol}//${host || (protocol === 'ldapi:' ? encodeURIComponent(DEFAULT_SOCKET) : 'localhost')}`,
+      usesStartTls: protocol === 'ldap:' && [named.search, search].some((text) => START_TLS.test(text)),
+    }));
     this.base = named.pathname.replace(/^\//, '') || (variables['COROSYNC_LDAP_BASEDN'] ?? '');
-    this.name = this.nameOf(this.base);
+    // A reload opens the source by its name, which must therefore keep the list and StartTLS.
+    const [first, second] = this.servers;
+    this.prefix = second === undefined ? first!.url : 'ldap://';
+    const extension = (second === undefined ? first!.usesStartTls : START_TLS.test(named.search)) ? '????starttls' : '';
+    this.name = this.nameOf(this.base.replace(/[%?#]/g, encodeURIComponent)) + extension;
   }
 
   /** Whether the bind sends a password over the network in the clear. */
   get exposesPassword(): boolean {
-    const { COROSYNC_LDAP_BINDDN: name, COROSYNC_LDAP_BINDPWD: password } = this.environment.variables ?? {};
-    const { protocol, hostname } = new URL(this.server);
-    const isLocal = hostname === 'localhost' || isLoopback(hostname.replace(/^\[|\]$/g, ''));
-    return Boolean(name && password) && protocol === 'ldap:' && !this.usesStartTls && !isLocal;
+    const { name, password } = this.credentials;
+    const isExposed = ({ url, usesStartTls }: Server): boolean => {
+      const { protocol, hostname } = new URL(url);
+      const isLocal = hostname === 'localhost' || isLoopback(hostname.replace(/^\[|\]$/g, ''));
+      return protocol === 'ldap:' && !usesStartTls && !isLocal;
+    };
+    return Boolean(name && password) && this.servers.some(isExposed);
   }
 
   async read(report: Report): Promise<SourceContent> {
@@ -62,11 +91,65 @@ export class LdapSource implements ConfigSource {
     }
     if (this.base === '') this.refuse('the base DN is missing: write ldap://HOST/BASE, or set COROSYNC_LDAP_BASEDN');
     this.trust = await this.loadTrust(report);
-    const { entries, referrals } = await this.search('sub').catch((error: unknown) =>
-      this.refuse(
-        `the LDAP directory cannot be read: ${messageOf(error)}; check its address and certificate, and the credentials in COROSYNC_LDAP_BINDDN and COROSYNC_LDAP_BINDPWD`,
-        /\b(ENETUNREACH|EHOSTUNREACH|EAI_AGAIN|ENOTFOUND|ETIMEDOUT|Connection timeout)\b/.test(messageOf(error)),
-      ),
+    const { cluster, integrity } = await this.tree();
+    if (integrity === 'partial') this.refuse(PARTIAL, true);
+    return { cluster };
+  }
+
+  /** Replaces the stored configuration, so that no reader finds a part of it. */
+  async store(cluster: ClusterElement, credentials = this.credentials): Promise<void> {
+    await this.connected((directory) => directory.replace(cluster), credentials).catch((error: unknown) => {
+      const remedy =
+        "load Chorale's schema, and set COROSYNC_LDAP_BINDDN and COROSYNC_LDAP_BINDPWD to a user who may write there";
+      throw new Error(`${this.name} cannot be written: ${messageOf(error)}; ${remedy}`, { cause: error });
+    });
+  }
+
+  /** Reports a newer version until the node runs it, but only while the tree is known to be whole. */
+  watch(changed: () => void, watcher: Watcher): () => void {
+    let last = { version: 0n, pause: 0, skipped: 0, isLogged: false };
+    const poll = async (): Promise<void> => {
+      const version = await this.version();
+      if (version === undefined || version <= watcher.version()) return;
+      if (version !== last.version) last = { version, pause: 0, skipped: 0, isLogged: false };
+      if (last.skipped++ < last.pause) return;
+      const { integrity } = await this.tree();
+      last.skipped = 0;
+      if (integrity === 'partial') return;
+      last.pause = Math.min(2 * last.pause || 1, MAX_PAUSE_POLLS);
+      if (integrity === 'whole') return changed();
+      const text = `${this.name} has version ${version}, without a digest of its entries: when all are stored, run "chorale reload"`;
+      if (!last.isLogged) watcher.log.log('warning', text);
+      last.isLogged = true;
+    };
+    let isPolling = false;
+    const pollOnce = (): void => {
+      if (isPolling) return;
+      isPolling = true;
+      // A running node tolerates an unreachable server.
+      void poll()
+        .catch(() => undefined)
+        .then(() => (isPolling = false));
+    };
+    pollOnce();
+    const timer = setInterval(pollOnce, this.pollMs).unref();
+    return () => clearInterval(timer);
+  }
+
+  private get credentials(): Credentials {
+    const { COROSYNC_LDAP_BINDDN: name, COROSYNC_LDAP_BINDPWD: password } = this.environment.variables ?? {};
+    return { name, password };
+  }
+
+  private async tree(): Promise<{ cluster: ClusterElement; integrity: Integrity }> {
+    const { entries, referrals } = await this.connected((directory) => directory.cluster('sub')).catch(
+      (error: unknown) =>
+        this.refuse(
+          hasCode(error, SIZE_LIMIT_EXCEEDED)
+            ? "an entry has more children than the LDAP server returns at once; raise the server's size limit (olcSizeLimit)"
+            : `the LDAP directory cannot be read: ${messageOf(error)}; check its address and certificate, and the credentials in COROSYNC_LDAP_BINDDN and COROSYNC_LDAP_BINDPWD`,
+          UNREACHABLE.test(messageOf(error)),
+        ),
     );
     // Without the referred entries, a node could be quorate with only a part of the cluster.
     if (referrals.length > 0) {
@@ -76,63 +159,55 @@ export class LdapSource implements ConfigSource {
     }
     if (entries.length === 0)
       this.refuse(`there is neither ${ENTRIES.join(' nor ')} in it; add the cluster, or correct the base`);
-    return { cluster: clusterOfEntries(entries, (dn) => this.nameOf(dn)) };
-  }
-
-  watch(changed: () => void, watcher: Pick<Watcher, 'version'>): () => void {
-    let notified: bigint | undefined;
-    const poll = async (): Promise<void> => {
-      // A running node tolerates an unreachable server.
-      const version = await this.version().catch(() => undefined);
-      if (version === undefined || version <= watcher.version() || version === notified) return;
-      notified = version;
-      changed();
-    };
-    let polling = poll();
-    const timer = setInterval(() => (polling = polling.then(poll)), this.pollMs).unref();
-    return () => clearInterval(timer);
+    const cluster = clusterOfEntries(entries, (dn) => this.nameOf(dn));
+    return { cluster, integrity: takeDigest(cluster) };
   }
 
   private async version(): Promise<bigint | undefined> {
-    const { entries } = await this.search('base');
+    const { entries } = await this.connected((directory) => directory.cluster('base'));
     if (entries.length === 0) return undefined;
     return parseInteger(clusterOfEntries(entries, String).attributes.get('config_version')?.value ?? '');
   }
 
-  /** Returns empty lists if the cluster's entry does not exist. */
-  private async search(scope: 'base' | 'sub'): Promise<{ entries: DirectoryEntry[]; referrals: string[] }> {
-    const { Client, NoSuchObjectError } = await import('ldapts');
+  /** Tries the servers in turn, until the work succeeds on one. */
+  private async connected<Result>(
+    work: (directory: Directory) => Promise<Result>,
+    { name, password } = this.credentials,
+  ): Promise<Result> {
+    const { Client } = await import('ldapts');
     const trust = (this.trust ??= await this.loadTrust());
-    const client = new Client({ ...(await this.endpoint(trust)), timeout: TIMEOUT_MS, connectTimeout: TIMEOUT_MS });
-    try {
-      if (this.usesStartTls) await client.startTLS();
-      const { COROSYNC_LDAP_BINDDN: name, COROSYNC_LDAP_BINDPWD: password } = this.environment.variables ?? {};
-      if (name) await client.bind(name, password);
-      for (const entry of ENTRIES) {
-        try {
-          const found = await client.search(`${entry},${this.base}`, { scope, paged: scope === 'sub' });
-          return { entries: found.searchEntries.map(entryOf), referrals: found.searchReferences };
-        } catch (error) {
-          if (!(error instanceof NoSuchObjectError)) throw error;
-        }
+    const { servers } = this;
+    const failures: unknown[] = [];
+    for (const server of servers) {
+      const endpoint = await this.endpoint(server, trust);
+      const client = new Client({ ...endpoint, timeout: TIMEOUT_MS, connectTimeout: TIMEOUT_MS });
+      try {
+        if (server.usesStartTls) await client.startTLS();
+        if (name) await client.bind(name, password);
+        const result = await work(new Directory(client, this.base));
+        this.servers = [server, ...servers.filter((other) => other !== server)];
+        return result;
+      } catch (error) {
+        failures.push(error);
+      } finally {
+        await client.unbind().catch(() => undefined);
       }
-      return { entries: [], referrals: [] };
-    } finally {
-      await client.unbind();
     }
+    if (failures.length === 1) throw failures[0];
+    throw new Error(failures.map((error, at) => `${servers[at]!.url}: ${messageOf(error)}`).join('; '));
   }
 
-  private async endpoint(trust: ConnectionOptions): Promise<ClientOptions> {
-    const { protocol, host, hostname, port } = new URL(this.server);
+  private async endpoint({ url, usesStartTls }: Server, trust: ConnectionOptions): Promise<ClientOptions> {
+    const { protocol, host, hostname, port } = new URL(url);
     // The library does not support `ldapi:`, whose host is a socket path.
     if (protocol === 'ldapi:')
       return { url: 'ldap://localhost', createConnection: () => connect(decodeURIComponent(host)) };
-    if (!this.usesStartTls) return { url: this.server, ...(protocol === 'ldaps:' && { tlsOptions: trust }) };
+    if (!usesStartTls) return { url, ...(protocol === 'ldaps:' && { tlsOptions: trust }) };
     const tls = await import('node:tls');
     const name = hostname.replace(/^\[|\]$/g, '');
     let socket: ReturnType<typeof connect> | undefined;
     return {
-      url: this.server,
+      url,
       createConnection: () => {
         // The library would reconnect without TLS, and send the password.
         if (socket !== undefined) throw new Error('the server closed the connection');
@@ -148,7 +223,7 @@ export class LdapSource implements ConfigSource {
 
   /** The authorities of ldap.conf are trusted in addition to those of Node.js. */
   private async loadTrust(report?: Report): Promise<{ secureContext?: SecureContext }> {
-    if (!this.usesStartTls && !this.server.startsWith('ldaps:')) return {};
+    if (!this.servers.some(({ url, usesStartTls }) => usesStartTls || url.startsWith('ldaps:'))) return {};
     const origin = { file: this.name, line: 0 };
     const named = await ldapAuthorities(this.environment, (key, text) => report?.warn({ origin, key }, text));
     if (named.length === 0) return {};
@@ -159,7 +234,7 @@ export class LdapSource implements ConfigSource {
   }
 
   private nameOf(distinguishedName: string): string {
-    return `${this.server}/${distinguishedName}`;
+    return `${this.prefix}/${distinguishedName}`;
   }
 
   private refuse(text: string, mayPass = false): never {
@@ -175,9 +250,4 @@ function urlOf(text: string): Pick<URL, 'protocol' | 'host' | 'pathname' | 'sear
     const problem = 'is not a valid LDAP URL; write ldap://HOST/BASE, with "%25" for a "%"';
     throw new ConfigError([{ origin: { file: text, line: 0 }, stage: 'parse', key: '', text: problem }]);
   }
-}
-
-function entryOf({ dn, ...attributes }: Entry): DirectoryEntry {
-  const texts = Object.entries(attributes).map(([name, values]) => [name, [values].flat().map(String)] as const);
-  return { dn, attributes: new Map(texts) };
 }

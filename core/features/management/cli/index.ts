@@ -163,7 +163,8 @@ export function changesFamily(findChanges: FindChanges): CommandFamily {
       .summary('check a file on all nodes, and apply it on all or none')
       .description(
         'Sends an edited corosync.conf to the running daemon. Every node checks it and runs it on trial; unless all confirm it on ' +
-          'a quorate ring, they return to the previous file. The cluster must have "system.manage_config: yes".',
+          'a quorate ring, they return to the previous file. The cluster must have "system.manage_config: yes". A ' +
+          'cluster.conf needs no such setting, but a higher config_version; if the nodes read it from LDAP, it is stored there.',
       )
       .argument('[file]', "the edited file, or - for standard input (default: the daemon's own)")
       .action(async function (this: Command) {

@@ -101,16 +101,27 @@ export interface PushOptions extends ReversalOptions {
   readonly reverses?: string;
 }
 
+export async function requestPush(
+  kind: 'push' | 'rollback',
+  file: string | undefined,
+  options: Pick<PushOptions, 'allowDown' | 'force' | 'dryRun' | 'reverses'>,
+  context: CommandContext,
+): Promise<PushReply> {
+  const { allowDown = false, force = false, dryRun, reverses } = options;
+  const { COROSYNC_LDAP_BINDDN: name, COROSYNC_LDAP_BINDPWD: password = '' } = process.env;
+  const sent = file === undefined ? {} : { name: file, text: (await readEdited(file)).toString('base64') };
+  const request = { allowDown, force, previous: kind === 'rollback', ...sent, ...(reverses && { reverses }) };
+  return ask({ kind: dryRun ? 'check' : kind, ...request, ...(name && { bind: { name, password } }) }, context);
+}
+
 export async function pushConfig(
   kind: 'push' | 'rollback',
   file: string | undefined,
   options: PushOptions,
   context: CommandContext,
 ): Promise<void> {
-  const { allowDown = false, force = false, dryRun, reverses } = options;
-  const sent = file === undefined ? {} : { name: file, text: (await readEdited(file)).toString('base64') };
-  const request = { allowDown, force, previous: kind === 'rollback', ...sent, ...(reverses && { reverses }) };
-  const reply: PushReply = await ask({ kind: dryRun ? 'check' : kind, ...request }, context);
+  const { allowDown, dryRun } = options;
+  const reply = await requestPush(kind, file, options, context);
   const { version, notes, refusal, differences } = reply;
   const verdict = refusal === undefined ? 'accepted.' : `refused:\n${refusal}`;
   const lines = [

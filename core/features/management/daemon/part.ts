@@ -1,3 +1,5 @@
+import { CLUSTER_DOCUMENT_KEY } from '../../../base/cluster-document.js';
+import type { ClusterConfig } from '../../../daemon/config/model.js';
 import { definePart, later, type Part, type Injected } from '../../../daemon/parts/part.js';
 import { dependencies } from '../../../daemon/parts/dependencies.js';
 import { exposurePart } from '../../../daemon/parts/exposure.js';
@@ -18,13 +20,20 @@ export const MANAGEMENT_USES = {
 };
 export type ManagementUses = Injected<typeof MANAGEMENT_USES>;
 
+/** Whether cman switches the nodes to a new version of a cluster.conf. */
+export function runsClusterConf({ quorum, entries }: ClusterConfig): boolean {
+  return quorum.provider === 'quorum_cman' && entries.some(({ path }) => path === CLUSTER_DOCUMENT_KEY);
+}
+
 const load = () => import('./management.js');
 
-/** Joins, removals and pushed files. The code is loaded only with `system.manage_config`. */
+/** Joins, removals and pushed files. The code is loaded only with `system.manage_config`, or for a cluster.conf. */
 export const managementPart = definePart('management', {
   uses: MANAGEMENT_USES,
-  create: async (daemon, uses): Promise<Part> =>
-    daemon.config.system.manageConfig ? (await load()).managementOf(daemon, uses) : {},
+  create: async (daemon, uses): Promise<Part> => {
+    if (daemon.config.system.manageConfig) return (await load()).managementOf(daemon, uses);
+    return runsClusterConf(daemon.config) ? (await import('./distribution.js')).distributionOf(daemon, uses) : {};
+  },
   replay: {
     uses: { ports: portsPart },
     create: async (daemon, { ports }) =>

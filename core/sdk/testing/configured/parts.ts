@@ -24,8 +24,9 @@ import { actionsPart, nodePart, type ActionsPart } from '../../../daemon/parts/s
 import { storedStatesPart } from '../../../daemon/parts/stored-services.js';
 import { Validation, validationPart } from '../../../daemon/parts/validation.js';
 import { tuningLimitsOf } from '../../../daemon/tuning-limits.js';
+import { distributionOf } from '../../../features/management/daemon/distribution.js';
 import { managementOf } from '../../../features/management/daemon/management.js';
-import { managementPart, MANAGEMENT_USES } from '../../../features/management/daemon/part.js';
+import { managementPart, MANAGEMENT_USES, runsClusterConf } from '../../../features/management/daemon/part.js';
 import { DEFAULT_NETMTU } from '../../../daemon/node/node-options.js';
 import { DEPLOYMENTS } from '../../../client/protocol/deployment.js';
 import { ringNode } from '../../../roles/ring-node.js';
@@ -129,7 +130,8 @@ const actions: PartFactory = {
 
 function management(daemon: SimDaemon): PartFactory<Part, typeof MANAGEMENT_USES> {
   const { config, host, delay } = daemon;
-  if (!config.system.manageConfig) return { create: () => ({}) };
+  const partOf = config.system.manageConfig ? managementOf : runsClusterConf(config) && distributionOf;
+  if (!partOf) return { create: () => ({}) };
   const configHost: ConfigHost = {
     files: configFilesOf(host.machine, delay),
     environment: () => host.environment,
@@ -138,7 +140,7 @@ function management(daemon: SimDaemon): PartFactory<Part, typeof MANAGEMENT_USES
     keyIdOf,
     writeOwner: async () => undefined,
   };
-  return { uses: MANAGEMENT_USES, create: (_daemon, uses) => managementOf(daemon, uses, configHost) };
+  return { uses: MANAGEMENT_USES, create: (_daemon, uses) => partOf(daemon, uses, configHost) };
 }
 
 function capabilities({ map, process, host: { machine } }: SimDaemon): Part {

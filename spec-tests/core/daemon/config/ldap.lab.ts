@@ -1,12 +1,17 @@
+import { rejects } from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import type { Section } from '../../../../core/daemon/config/directive-tree.js';
-import type { DocumentNode } from '../../../../core/daemon/config/cluster-conf/document.js';
+import { nodeOf, type DocumentNode } from '../../../../core/daemon/config/cluster-conf/document.js';
+import type { ClusterElement } from '../../../../core/daemon/config/cluster-conf/element.js';
+import { parseClusterXml } from '../../../../core/daemon/config/cluster-conf/xml.js';
 import { ConfigError, Report } from '../../../../core/daemon/config/errors.js';
 import { partsOf } from '../../../../core/daemon/config/ldap/distinguished-name.js';
+import { attributesOf, entriesOfCluster, type NewEntry } from '../../../../core/daemon/config/ldap/entries.js';
 import { LdapSource } from '../../../../core/daemon/config/ldap/source.js';
 import { sourceOf } from '../../../../core/daemon/config/sources/choose.js';
 import { sectionsOf } from '../../../../core/daemon/config/sources/sections.js';
+import { eventually } from '../../../support/wait.js';
 import { keyOf } from './cluster-conf.js';
 import { fakeHost } from './host.js';
 import { ADMINISTRATOR, BASE, hasSlapd, TestDirectory } from './slapd.js';
@@ -160,22 +165,83 @@ describe('a directory as the source of a configuration', () => {
     expect(await refusal(`ldap://127.0.0.1:1/${BASE}`)).to.match(/cannot be read: .*ECONNREFUSED/);
   });
 
-  it('tells once of a version that is newer than the running one', async () => {
-    const entry = `name=cluster,cn=exported,${BASE}`;
-    let running = 4n;
-    const told: bigint[] = [];
-    let tell: () => void = () => undefined;
-    const stop = source(`${directory.url}/cn=exported,${BASE}`, {}, 10).watch(() => (told.push(running), tell()), {
-      version: () => running,
+  it('is read from the next server of a list if one is down, also at a reload', async () => {
+    const variables = { COROSYNC_LDAP_URL: `ldap://127.0.0.1:1/, ${directory.url}` };
+    const { name } = source(`ldap:///cn=example,${BASE}`, variables);
+    expect(keyOf(await read(name, variables), 'totem.cluster_name')).to.equal('beta');
+    const allDown = { COROSYNC_LDAP_URL: 'ldap://127.0.0.1:1 ldap://127.0.0.1:2' };
+    expect(await refusal(name, allDown)).to.match(/:1: .*ECONNREFUSED.*:2: .*ECONNREFUSED/);
+  });
+
+  it('keeps StartTLS in its name, by which a reload opens it', () => {
+    const variables = { COROSYNC_LDAP_BINDDN: ADMINISTRATOR.name, COROSYNC_LDAP_BINDPWD: ADMINISTRATOR.password };
+    expect(source(source('ldap://ldap.example/dc=a????starttls').name, variables).exposesPassword).to.equal(false);
+  });
+
+  describe('that is changed', () => {
+    let bases = 0;
+    let base: string;
+    let stop: (() => void) | undefined;
+    beforeEach(() => directory.add({ [(base = `cn=changed${++bases},${BASE}`)]: {} }));
+    afterEach(() => stop?.());
+
+    const opened = (): LdapSource => source(`${directory.url}/${base}`, {}, 5);
+    const stored = async (): Promise<DocumentNode> => {
+      const content = await opened().read(new Report());
+      return nodeOf((content as { cluster: ClusterElement }).cluster);
+    };
+    const treeOf = (version: number, domains = 1): ClusterElement => {
+      const members = Array.from({ length: 20 }, (_, at) => `<failoverdomainnode name="n${at}"/>`).join('');
+      const all = Array.from(
+        { length: domains },
+        (_, at) => `<failoverdomain name="d${at}">${members}</failoverdomain>`,
+      );
+      const text = `<cluster name="shop" config_version="${version}"><rm><failoverdomains>${all.join('')}</failoverdomains></rm></cluster>`;
+      return parseClusterXml(text, 'cluster.conf', new Report());
+    };
+    const add = async (entries: readonly NewEntry[]): Promise<void> => {
+      for (const { dn, lines } of entries) await directory.add({ [dn]: attributesOf(lines) });
+    };
+    /** Watches as a node that runs version 1. */
+    const watch = () => {
+      const seen = { polls: 0, changes: 0, logged: [] as string[] };
+      stop = opened().watch(() => seen.changes++, {
+        version: () => (seen.polls++, 1n),
+        log: { log: (_severity, text) => void seen.logged.push(text) },
+      });
+      return seen;
+    };
+
+    it('is used only when all entries are there, and is reported until the node runs it', async () => {
+      const entries = entriesOfCluster(treeOf(2), base);
+      const seen = watch();
+      await add(entries.slice(0, -1));
+      const { polls } = seen;
+      await eventually('further polls', () => seen.polls > polls + 2);
+      expect(seen.changes).to.equal(0);
+      await rejects(stored(), /do not match their digest/);
+      await add(entries.slice(-1));
+      await eventually('a second report', () => seen.changes > 1);
+      expect(await stored()).to.deep.equal(nodeOf(treeOf(2)));
     });
-    const next = (): Promise<void> => new Promise((resolve) => (tell = resolve));
-    for (const version of ['5', '6']) {
-      const changed = next();
-      await directory.replace(entry, 'rhcsConfig-version', version);
-      await changed;
-      running = BigInt(version);
-    }
-    stop();
-    expect(told).to.deep.equal([4n, 5n]);
+
+    it('by hand is used once its version is raised, but only on command', async () => {
+      await add(entriesOfCluster(treeOf(1), base));
+      await directory.replace(`name=cluster,${base}`, 'rhcsAlias', 'new');
+      await rejects(stored(), /raise config_version/);
+      await directory.replace(`name=cluster,${base}`, 'rhcsConfig-version', '2');
+      const seen = watch();
+      await eventually('several polls', () => seen.polls > 4);
+      expect([seen.changes, seen.logged.length, (await stored())[1]['alias']]).to.deep.equal([0, 1, 'new']);
+      expect(seen.logged[0]).to.include('run "chorale reload"');
+    });
+
+    it('by a push is replaced whole, even beyond the size limit, or stays as it is', async () => {
+      await opened().store(treeOf(1), ADMINISTRATOR);
+      await rejects(opened().store(treeOf(2)), /cannot be written: .*COROSYNC_LDAP_BINDDN/);
+      expect(await stored()).to.deep.equal(nodeOf(treeOf(1)));
+      await opened().store(treeOf(2, 2), ADMINISTRATOR);
+      expect(await stored()).to.deep.equal(nodeOf(treeOf(2, 2)));
+    });
   });
 });

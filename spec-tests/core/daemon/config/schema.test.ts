@@ -57,7 +57,8 @@ const isInstalled = (program: string): boolean => spawnSync('sh', ['-c', `comman
 describe('the schema of cluster.conf', () => {
   for (const [right, wrong, advice] of MISTAKES) {
     it(`gives one warning, and no error, for ${wrong}`, async () => {
-      const { warnings } = await loadCluster(GOOD.replace(right, wrong));
+      // A resource manager that is loaded checks its element itself.
+      const { warnings } = await loadCluster(GOOD.replace(right, wrong).replace('<rm', '<rm disabled="1"'));
       expect(warnings).to.have.length(1);
       expect(warnings[0])
         .to.match(/conf:\d+:\d+: /)

@@ -30,6 +30,7 @@ const configuration = (directory: string): string =>
     "attributetype ( 1.1.1 NAME 'rhcsRun-dir' SYNTAX 1.3.6.1.4.1.1466.115.121.1.26 )",
     `TLSCertificateFile ${directory}/ca/server.pem`,
     `TLSCertificateKeyFile ${directory}/server.key`,
+    'sizelimit 40',
     'database mdb',
     `suffix "${BASE}"`,
     `rootdn "${ADMINISTRATOR.name}"`,

@@ -26,6 +26,16 @@ describe('logging', () => {
     await log.close();
   });
 
+  it('writes a line once to a journal that is both standard error and syslog', async () => {
+    const log = createLogging(logging({ toSyslog: true }), IDENTITY, Object.assign(sinks, { sharesJournal: true }));
+    log.loggerOf('TOTEM').log('notice', 'both');
+    log.reconfigure(logging({ toSyslog: true, syslogPriority: 'error' }));
+    log.loggerOf('TOTEM').log('notice', 'hidden');
+    await log.flush();
+    expect([sinks.sys.lines.length, sinks.err.lines]).to.deep.equal([1, ['notice  [TOTEM ] hidden']]);
+    await log.close();
+  });
+
   it('gives one logger a subsystem', () => {
     const log = createLogging(logging(), IDENTITY, sinks);
     expect(log.loggerOf('CPG')).to.equal(log.loggerOf('CPG'));

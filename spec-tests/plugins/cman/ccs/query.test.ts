@@ -76,8 +76,9 @@ describe('queries of ccs', () => {
     }
   });
 
-  it('of XPath: an element has no value', () => {
-    expect(ask('one', 'xpath')('/cluster/clusternodes')).to.deep.equal([]);
+  it('of XPath: an element is found, with an empty value', () => {
+    expect(ask('one', 'xpath')('/cluster/clusternodes')).to.deep.equal(['']);
+    expect(ask('one', 'xpath')('/cluster/nothing')).to.deep.equal([]);
   });
 
   it('refuse the rest of XPath', () => {

@@ -1,0 +1,104 @@
+import { rejects } from 'node:assert/strict';
+import { expect } from 'chai';
+import { SimulatedCluster, type ConfiguredCluster } from 'chorale/testing';
+import type { MachineCluster } from '../../../core/sdk/testing/configured/cluster.js';
+import type { QuorumEngine } from '../../../core/services/quorum/engine.js';
+
+const TRUSTED = '<totem token="1000" secauth="off"/>';
+
+function fileOf(version: number, alias = '', totem = TRUSTED): string {
+  const nodes = [1, 2, 3].map((id) => `<clusternode name="n${id}" nodeid="${id}"/>`).join('');
+  return `<cluster name="shop" config_version="${version}" alias="${alias}">
+  <!-- A comment -->
+  <cman transport="udpu" disable_openais="1"/>${totem}<clusternodes>${nodes}</clusternodes>
+</cluster>`;
+}
+
+describe('a pushed cluster.conf', () => {
+  let cluster: MachineCluster;
+  afterEach(() => cluster.close());
+
+  const isQuorate = (id: number): boolean => (cluster.node(id).host.service('quorum')!.engine as QuorumEngine).quorate;
+  const versionOf = (id: number): number => Number(cluster.daemon(id).config.totem.configVersion);
+  const push = (text: string, options = {}, id = 1): Promise<void> => cluster.daemon(id).push(text, options);
+
+  async function form(text = fileOf(1)): Promise<void> {
+    cluster = (await SimulatedCluster.fromConfiguration(text)) as ConfiguredCluster as MachineCluster;
+    await cluster.start();
+    await cluster.until(() => cluster.nodeIds.every(isQuorate), 'quorum');
+    await cluster.formed(1, 2, 3);
+    await cluster.run(500);
+  }
+
+  async function expectEverywhere(text: string, version: number): Promise<void> {
+    await cluster.run(500);
+    for (const id of cluster.nodeIds)
+      expect([cluster.machine(id).configuration, versionOf(id), isQuorate(id)]).to.deep.equal([text, version, true]);
+  }
+
+  it('replaces the file of every node, also after an edit in place', async () => {
+    await form();
+    await cluster.settled(push(fileOf(2, 'new')));
+    await expectEverywhere(fileOf(2, 'new'), 2);
+    cluster.machine(2).configuration = fileOf(3);
+    await cluster.settled(push(fileOf(3), {}, 2));
+    await expectEverywhere(fileOf(3), 3);
+  });
+
+  it('changes no node if it is cut short, has no higher version, or cannot be stored on one', async () => {
+    await form();
+    await rejects(cluster.settled(push(fileOf(2).slice(0, -20))), /no node was changed/);
+    await rejects(cluster.settled(push(fileOf(1, 'new'))), /version 1 is in use: raise config_version/);
+    cluster.machine(3).disk.trouble = 'full';
+    await rejects(cluster.settled(push(fileOf(2))), /node 3: .* cannot be replaced: ENOSPC/);
+    await expectEverywhere(fileOf(1), 1);
+    expect([...cluster.machine(2).files.keys()].filter((path) => path.includes('cluster.conf.'))).to.deep.equal([]);
+  });
+
+  it('wins on all nodes or on none if another has the same version', async () => {
+    await form();
+    const texts = [fileOf(2, 'one'), fileOf(2, 'other')];
+    const results = await cluster.settled(Promise.allSettled(texts.map((text, at) => push(text, {}, at + 1))));
+    expect(results.map(({ status }) => status)).to.have.members(['fulfilled', 'rejected']);
+    await expectEverywhere(texts[results.findIndex(({ status }) => status === 'fulfilled')]!, 2);
+  });
+
+  it('reaches a node that was down when it returns', async () => {
+    await form();
+    cluster.crash(3);
+    await cluster.formed(1, 2);
+    await rejects(cluster.settled(push(fileOf(2))), /these nodes are down: n3/);
+    await cluster.settled(push(fileOf(2), { allowDown: true }));
+    await cluster.start(3);
+    await cluster.until(() => versionOf(3) === 2 && isQuorate(3), 'the new version');
+    await expectEverywhere(fileOf(2), 2);
+  });
+
+  it('ends on all nodes or on none, whenever a node fails during the push', async () => {
+    const outcomes = new Set<number>();
+    for (const [victim, delayMs] of [1, 3].flatMap((id) => [3, 16, 24, 60].map((ms) => [id, ms] as const))) {
+      await form();
+      push(fileOf(2)).catch(() => undefined);
+      await cluster.run(delayMs);
+      cluster.crash(victim);
+      await cluster.run(6000);
+      await cluster.start(victim);
+      await cluster.run(6000);
+      outcomes.add(versionOf(2));
+      await expectEverywhere(fileOf(versionOf(2)), versionOf(2));
+      cluster.close();
+    }
+    expect([...outcomes]).to.have.members([1, 2]);
+  });
+
+  it('is neither sent nor fetched over a ring that anyone can read and forge', async () => {
+    const open = (version: number): string => fileOf(version, '', '<totem token="1000"/>');
+    await form(open(2));
+    await rejects(cluster.settled(push(open(3))), /the ring is not encrypted/);
+    cluster.crash(3);
+    cluster.machine(3).configuration = open(1);
+    await cluster.start(3);
+    await cluster.run(15_000);
+    expect([cluster.machine(3).configuration, isQuorate(3)]).to.deep.equal([open(1), false]);
+  });
+});
