@@ -205,6 +205,8 @@ export interface NativeFileWriter {
 export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   /** An alarm lives as long as its thread. */
   readonly Alarm: new (onRing: () => void) => NativeAlarm;
+  /** @internal Calls `onGrowth` between two turns of the event loop, when the thread's ArrayBuffers have grown by `bytes`. */
+  readonly BufferWatch: new (bytes: number, onGrowth: () => void) => object;
   /** `result` is the number of bytes written, or a negative errno. A writer lives as long as the thread that created it. */
   readonly FileWriter: new (buffer: ArrayBuffer, onWritten: (result: number) => void) => NativeFileWriter;
   readonly Arena: new (slotBytes: number, slots: number, largeSlots: number) => FrameBuffers;

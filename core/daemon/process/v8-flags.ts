@@ -34,6 +34,8 @@ export function setV8Flags(): void {
   setFlagsFromString('--retain-maps-for-n-gc=1000000');
   // V8's threads have a lower priority, and a collection waits for each that has joined it. This small new space needs no help.
   setFlagsFromString('--no-parallel-scavenge');
+  // Buffers that wait for those threads to free them count towards the next full collection.
+  setFlagsFromString('--no-concurrent-array-buffer-sweeping');
   detachFirstBuffer();
 }
 

@@ -2,6 +2,7 @@
 #include "../disk/blocking_calls.cc"
 #include "../disk/file_writer.cc"
 #include "../process/alarm.cc"
+#include "../process/buffer_watch.cc"
 #include "../process/call_sampler.cc"
 #include "../process/cpus.cc"
 #include "../process/crash_priority.cc"

@@ -4,6 +4,7 @@ import { execFileSync } from '../../support/commands.js';
 import { programFile } from '../../support/program-file.js';
 
 const NEW_SPACE = fileURLToPath(new URL('new-space.ts', import.meta.url));
+const BUFFER_CHURN = fileURLToPath(new URL('buffer-churn.ts', import.meta.url));
 const MIB = 1024 * 1024;
 
 interface Sizes {
@@ -27,5 +28,13 @@ describe("V8's memory for a daemon's new objects", function () {
 
   it('stays below that where less is asked for', () => {
     expect(sizes('--max-semi-space-size=1').started).to.be.lessThan(4 * MIB);
+  });
+
+  it('frees long messages soon, and without full collections', () => {
+    const output = execFileSync(process.execPath, programFile(BUFFER_CHURN), { encoding: 'utf8' });
+    const { full, garbage } = JSON.parse(output) as { full: number; garbage: number };
+    expect(garbage).to.be.below(8 * MIB);
+    // Loading the modules may have begun one.
+    expect(full).to.be.at.most(1);
   });
 });
