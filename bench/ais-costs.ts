@@ -132,7 +132,7 @@ function warmUpOf(place: number, { seconds, warmUp = seconds }: Options): number
 }
 
 async function* onChorale(call: Call, options: Options): AsyncIterable<object> {
-  const ring = await LoopbackRing.of(`chorale/${SERVICE_OF[call]}`, options);
+  const ring = await LoopbackRing.of([`chorale/${SERVICE_OF[call]}`], options);
   try {
     let requests = 0;
     const on: On = (node) => counting(daemonBindings({ path: ring.path(node) }), () => requests++);

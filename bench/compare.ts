@@ -7,6 +7,7 @@ import { dirname, relative } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { flushAndExit } from '../core/platform/process-end.js';
+import { callsCommand } from './calls/command.js';
 import { missingForJGroups } from './jgroups/jgroups-group.js';
 import { Laboratory } from './compare/laboratory.js';
 import { thisMachine } from './compare/machine.js';
@@ -244,7 +245,11 @@ async function main(options: Options): Promise<void> {
   if (!options.plan) show(report, options);
 }
 
-main(command.parse().opts<Options>())
+command
+  .enablePositionalOptions()
+  .addCommand(callsCommand)
+  .action(main)
+  .parseAsync()
   .catch((error: Error) => {
     console.error(error.message);
     process.exitCode = 1;

@@ -20,7 +20,15 @@ const FORMING_MS = 60_000;
 /** The clock tick of /proc: 100 Hz on every Linux that runs Node.js. */
 const TICK_MICROSECONDS = 10_000;
 
-/** Three daemons of this build on 127.0.0.1 to 127.0.0.3, with one service besides Corosync's. Only `realTime` needs root. */
+interface RingOptions {
+  readonly encrypted?: boolean;
+  /** Needs root. */
+  readonly realTime?: boolean;
+  /** Further text for a node's file. */
+  readonly sections?: (layout: LoopbackLayout, node: number) => string;
+}
+
+/** Three daemons of this build on 127.0.0.1 to 127.0.0.3, with some services besides Corosync's. */
 export class LoopbackRing {
   /** They stay open, because a process's first disconnect makes V8 compile its code again. */
   private readonly controls: ControlClient[] = [];
@@ -31,12 +39,14 @@ export class LoopbackRing {
   ) {}
 
   /** Starts the daemons and waits until they form one ring. */
-  static async of(service: string, { encrypted = false, realTime = false } = {}): Promise<LoopbackRing> {
+  static async of(services: readonly string[], options: RingOptions = {}): Promise<LoopbackRing> {
+    const { encrypted = false, realTime = false, sections } = options;
     const totem = encrypted ? ['transport: knet', ...ENCRYPTION.sealed] : [];
     const places = await makeLayout(await temporaryDirectory('chorale-bench-'), totem);
     const daemons = NODE_IDS.map((node) => {
       const file = configFile(places, node);
-      extendConfiguration(file, `service {\n\tname: ${service}\n\tver: 0\n}\n`, realTime);
+      const loaded = services.map((name) => `service {\n  name: ${name}\n}\n`).join('');
+      extendConfiguration(file, loaded + (sections?.(places, node) ?? ''), realTime);
       const args = [CHORALED, '-f', '-c', file, '-i', instanceOf(node)];
       const env = { ...process.env, CHORALE_RUN_DIR: places.runDirectory };
       return spawn(process.execPath, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
@@ -49,6 +59,15 @@ export class LoopbackRing {
       throw error;
     }
     return ring;
+  }
+
+  /** A temporary directory that lasts as long as the ring. */
+  get directory(): string {
+    return this.places.directory;
+  }
+
+  get port(): number {
+    return this.places.port;
   }
 
   /** The socket of a node, 1 to 3. */

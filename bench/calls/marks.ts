@@ -1,0 +1,22 @@
+import type { Timing } from './row.js';
+
+/** The p99 of one caller, divided by its median. */
+export const MAX_TAIL = 5;
+/** The mean time for twice the bytes, divided by that for the bytes. */
+export const MAX_GROWTH = 2.2;
+/** With fewer calls, the p99 is the maximum. */
+const MIN_CALLS = 100;
+
+export interface Point extends Timing {
+  readonly bytes: number;
+}
+
+/** The goals that one caller's `point` misses. `smaller` is the point of the previous size. */
+export function marksOf(point: Point, smaller?: Point): string[] {
+  const tail = point.p99 / point.p50;
+  const growth = smaller ? (point.mean / smaller.mean) ** (1 / Math.log2(point.bytes / smaller.bytes)) : 0;
+  return [
+    ...(tail > MAX_TAIL && point.count >= MIN_CALLS ? [`tail ${tail.toFixed(1)}`] : []),
+    ...(growth > MAX_GROWTH ? [`cliff ${growth.toFixed(1)}`] : []),
+  ];
+}

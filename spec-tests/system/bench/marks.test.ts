@@ -1,0 +1,17 @@
+import { expect } from 'chai';
+import { marksOf } from '../../../bench/calls/marks.js';
+
+describe('the marks in the table of calls', () => {
+  const small = { bytes: 1000, count: 1000, mean: 100, p50: 100, p99: 500 };
+
+  it('show a p99 above five times the median, unless the calls are too few for one', () => {
+    expect(marksOf(small)).to.deep.equal([]);
+    expect(marksOf({ ...small, p99: 680 })).to.deep.equal(['tail 6.8']);
+    expect(marksOf({ ...small, p99: 680, count: 99 })).to.deep.equal([]);
+  });
+
+  it('scale the growth of the mean time to twice the bytes', () => {
+    expect(marksOf({ ...small, bytes: 4000, mean: 480 }, small)).to.deep.equal([]);
+    expect(marksOf({ ...small, bytes: 4000, mean: 900 }, small)).to.deep.equal(['cliff 3.0']);
+  });
+});
