@@ -7,6 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { writeLicences } from './licences.js';
 import { beginBuild, correctOutputTimes, isBuildCurrent } from './stamp.cjs';
 
 /** By its path, because TypeScript 6 has a command of the same name. */
@@ -56,6 +57,7 @@ function build({ product, 'no-check': noCheck = product }) {
   if (!product) correctOutputTimes('.', compilerBeganMs);
   copyPages();
   node('esbuild.config.js', ...(product ? ['--product'] : []));
+  writeLicences();
   for (const command of ['chorale', 'choraled']) chmodSync(`dist/core/cli/${command}.js`, 0o755);
   node('dist/packaging/man/write.js');
   if (!product) markComplete();
