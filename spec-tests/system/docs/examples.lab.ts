@@ -6,7 +6,7 @@ import { expect } from 'chai';
 
 /** The pages whose example needs no daemon. One may import a file of an earlier page. */
 const PAGES = [
-  'concepts/guarantees.md',
+  'concepts/quorum.md',
   'reference/client/embedded.md',
   'reference/libraries/flight-recorder.md',
   'reference/libraries/ipc.md',
