@@ -10,6 +10,15 @@ export interface CodeName {
   readonly revision: number;
 }
 
+/** @internal How the engine of some code has failed before it has served. */
+export interface CodeFailure {
+  /** The code's. */
+  readonly id: string;
+  readonly node: number;
+  /** The hook and its error. */
+  readonly problem: string;
+}
+
 /** @internal The members' choice of a code, as it affects this node. */
 export interface CodeVerdict {
   /** Why this node stands by. */
@@ -34,11 +43,14 @@ export interface PluginCode {
   readonly offered: CodeName | undefined;
   /** See `CodeStanding`. */
   readonly left: string | undefined;
+  readonly rejected: CodeFailure | undefined;
   attach(engine: SwitchingEngine): void;
   /** @param verdict undefined beside a member that announces no code */
   chosen(verdict: CodeVerdict | undefined): void;
   /** The engine has the state, and has run its hooks for a membership change. */
-  served(): void;
+  served(hasQuorum: boolean): void;
+  /** The running code cannot serve, because it has failed on a member. Offers the code from before the last switch, if that was recent. */
+  retreat(cause: CodeFailure): void;
   /** Replaces the engine with one of the offered code, in a later turn. */
   switchNow(): void;
 }

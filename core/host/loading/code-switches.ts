@@ -1,13 +1,14 @@
-import type { Clock } from '../../base/clock.js';
 import { CsError, attempt, messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
 import type { ClientHub } from '../clients/client-hub.js';
 import { inMemoryReplicaOf } from '../contract/in-memory-replica.js';
+import type { CodeName } from '../contract/plugin-code.js';
 import type { HostedService } from '../hosted-service.js';
-import { codeNameOf, type CodeOwner, type CodeSwitch, type Predecessor } from './code-switch.js';
+import { CodeRecords } from './code-record.js';
+import { codeNameOf, type CodeOwner, type CodeSwitch, type Predecessor, type Rejection } from './code-switch.js';
 import type { PluginHost } from './plugin-host.js';
-import { describePlugin, type LoadRequest } from './plugin-instance.js';
+import { describePlugin, type LoadRequest, type PluginEnvironment } from './plugin-instance.js';
 import { keepingStates, mayHaveState } from './restart-state.js';
 
 /** The time for the old engine's last refusals to reach its clients. */
@@ -15,12 +16,16 @@ const LAST_REPLIES_MS = 20;
 
 /** @internal Replaces the engines of users' plugins when their members have chosen other code: see core/replication/code/README.md. */
 export class CodeSwitches implements CodeOwner {
+  readonly records: CodeRecords;
+
   constructor(
     private readonly host: PluginHost,
     private readonly hub: ClientHub,
-    private readonly clock: Clock,
+    private readonly node: Pick<PluginEnvironment, 'clock' | 'identity' | 'store'>,
     private readonly log: Logger,
-  ) {}
+  ) {
+    this.records = new CodeRecords(node.store);
+  }
 
   /** Throws if this plugin cannot take the place of the service that has its name, if there is one. */
   check(request: LoadRequest): void {
@@ -47,11 +52,17 @@ export class CodeSwitches implements CodeOwner {
   /** Offers this code to the other members, or withdraws the offer. A failed engine cannot agree on anything, and is replaced at once. */
   offer(name: string, request: LoadRequest | undefined): void {
     const service = this.host.service(name)!;
-    const code = service.code!;
-    if (request !== undefined && service.state === 'failed') return this.replace(service, request, []);
-    if (request === code.offer) return;
-    code.makeOffer(request);
-    service.runCallback('an offer of new code', () => code.engine!.offerChanged());
+    if (request !== undefined && service.state === 'failed') return this.load(request);
+    if (request === service.code!.offer?.request) return;
+    service.code!.makeOffer(request);
+    announce(service);
+  }
+
+  /** Runs this code without the agreement of the other members. An engine that it replaces must not be serving. */
+  load(request: LoadRequest): void {
+    const service = this.host.service(request.plugin.service.name);
+    if (service === undefined) this.host.load([request]);
+    else this.replace(service, request, []);
   }
 
   /** The code that runs is that of this deployment too. */
@@ -60,14 +71,18 @@ export class CodeSwitches implements CodeOwner {
     this.host.service(name)!.code!.useRevision(revision);
   }
 
-  /** No deployment has the name of this plugin, which runs from files. One may have been removed or taken back. */
+  /** No deployment has the name of this plugin, which has run from files. One may have been removed or taken back. */
   returnToFiles(name: string): void {
     const service = this.host.service(name)!;
     const code = service.code!;
-    if (code.offer?.code !== undefined) this.offer(name, undefined);
+    if (code.files !== undefined) {
+      this.records.set(name, {});
+      return this.replace(service, code.files, code.predecessor?.localRecords ?? []);
+    }
+    if (code.offer?.request.code !== undefined) this.offer(name, undefined);
     if (code.supersededBy === undefined) return code.useRevision(0);
-    code.supersedeFiles(0);
-    this.replace(service, this.host.requestOf(name), []);
+    this.records.set(name, {});
+    this.load(this.host.requestOf(name));
   }
 
   refuseClients(name: string, reason: string | undefined): void {
@@ -78,31 +93,28 @@ export class CodeSwitches implements CodeOwner {
     else this.hub.fail(service, new CsError('ERR_TRY_AGAIN', reason));
   }
 
+  announceLater(code: CodeSwitch): void {
+    this.later(code, 0, announce);
+  }
+
   switchLater(code: CodeSwitch): void {
     this.later(code, LAST_REPLIES_MS, (service) => {
-      const { offer, engine } = code;
+      const { name, offer, running, replaced, isServing: wasServing } = code;
       // The members wait for this node, so they have to learn that it has withdrawn its offer.
-      if (offer === undefined) return service.runCallback('an offer of new code', () => engine!.offerChanged());
-      let localRecords: Uint8Array[];
-      try {
-        localRecords = service.watched('localSnapshot', () =>
-          Array.from(engine!.localSnapshot(), (one) => one.slice()),
-        );
-      } catch (error) {
-        service.bug('localSnapshot', error);
-        code.noteRejection({
-          ...codeNameOf(offer),
-          wasServing: code.isServing,
-          problem: `localSnapshot of the old code: ${messageOf(error)}`,
-        });
-        return this.offer(code.name, undefined);
-      }
-      this.replace(service, offer, localRecords, {
-        request: this.host.requestOf(code.name),
-        supersededBy: code.supersededBy,
-        wasServing: code.isServing,
+      if (offer === undefined) return announce(service);
+      const { request, cause } = offer;
+      // An engine that has not served has added nothing to the records of the one before.
+      const localRecords = (cause && code.predecessor?.localRecords) ?? this.localSnapshot(service, request);
+      if (localRecords === undefined) return this.offer(name, undefined);
+      const predecessor = {
+        request: this.host.requestOf(name),
+        record: this.records.of(name),
+        wasServing,
         localRecords,
-      });
+      };
+      if (cause === undefined) this.replace(service, request, localRecords, predecessor);
+      else
+        this.restore(service, { ...replaced!, localRecords }, { ...running, ...cause, wasServing: false }, predecessor);
     });
   }
 
@@ -110,15 +122,30 @@ export class CodeSwitches implements CodeOwner {
   failed({ code, failure }: HostedService): void {
     const predecessor = code?.predecessor;
     if (predecessor === undefined) return;
-    this.later(code!, 0, (service) => {
-      if (predecessor.request.code === undefined) code!.supersedeFiles(predecessor.supersededBy ?? 0);
-      this.replace(service, predecessor.request, predecessor.localRecords);
-      this.reject(this.host.service(service.name)!, {
-        ...code!.running,
-        wasServing: predecessor.wasServing,
-        problem: failure!,
-      });
-    });
+    const rejection = this.rejection(code!.running, predecessor.wasServing, failure!);
+    this.later(code!, 0, (service) => this.restore(service, predecessor, rejection));
+  }
+
+  /** Undefined if the hook throws, which rejects the `next` code. */
+  private localSnapshot(service: HostedService, next: LoadRequest): Uint8Array[] | undefined {
+    const code = service.code!;
+    try {
+      return service.watched('localSnapshot', () => Array.from(code.engine!.localSnapshot(), (one) => one.slice()));
+    } catch (error) {
+      service.bug('localSnapshot', error);
+      const problem = `localSnapshot of the old code: ${messageOf(error)}`;
+      this.reject(service, this.rejection(codeNameOf(next), code.isServing, problem));
+      return undefined;
+    }
+  }
+
+  /** Undoes a switch. Only a deployment that had served on this node before it goes on superseding the files. */
+  private restore(service: HostedService, earlier: Predecessor, rejection: Rejection, predecessor?: Predecessor): void {
+    const { name } = service;
+    this.records.set(name, { ...earlier.record, deployed: earlier.record.served?.revision });
+    this.replace(service, earlier.request, earlier.localRecords, predecessor);
+    const restored = this.host.service(name);
+    if (restored !== undefined && restored.code!.running.id !== rejection.id) this.reject(restored, rejection);
   }
 
   private replace(
@@ -141,30 +168,37 @@ export class CodeSwitches implements CodeOwner {
     if (service === undefined) return this.log.log('error', `Service ${name} has no engine on this node: ${problem!}`);
     if (durability !== undefined) service.durability?.failures.inherit(durability.failures);
     if (problem !== undefined)
-      this.reject(service, { ...codeNameOf(request), wasServing: predecessor?.wasServing === true, problem });
+      this.reject(service, this.rejection(codeNameOf(request), predecessor?.wasServing === true, problem));
     else {
       this.log.log('notice', `Service ${name} has switched to ${describePlugin(request.plugin)}`);
-      service.code!.succeed(predecessor);
+      if (predecessor !== undefined) service.code!.succeed(predecessor);
     }
     service.runCallback('loadLocal', () => localRecords.forEach((record) => service.code!.engine!.loadLocal(record)));
   }
 
-  /** The old code takes the revision of the new one, so that a node on which that has not failed cannot outvote the others. */
-  private reject({ name, code }: HostedService, rejected: NonNullable<CodeSwitch['rejected']>): void {
-    code!.noteRejection(rejected);
-    code!.useRevision(Math.max(code!.revision, rejected.revision));
-    const text = `Service ${name} keeps its code, because version ${rejected.version} has failed in ${rejected.problem}`;
-    this.log.log('error', text);
+  private rejection(code: CodeName, wasServing: boolean, problem: string): Rejection {
+    return { ...code, node: this.node.identity.nodeId, wasServing, problem };
+  }
+
+  private reject({ name, code }: HostedService, rejection: Rejection): void {
+    const { version, node, problem } = rejection;
+    code!.reject(rejection);
+    const cause = `version ${version} has failed on node ${node} in ${problem}`;
+    this.log.log('error', `Service ${name} keeps its code, because ${cause}`);
   }
 
   /** Services cannot be exchanged while a message is delivered. */
   private later(code: CodeSwitch, delayMs: number, work: (service: HostedService) => void): void {
-    const timer = this.clock.timer(() => {
+    const timer = this.node.clock.timer(() => {
       const service = this.host.service(code.name);
       if (service?.code === code && service.state !== 'stopped') work(service);
     });
     timer.start(delayMs);
   }
+}
+
+function announce(service: HostedService): void {
+  service.runCallback('an offer of new code', () => service.code!.engine!.offerChanged());
 }
 
 /** @param isSwitching all members replace their engines, so none of them will have the state to send */

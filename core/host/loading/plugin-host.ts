@@ -45,7 +45,7 @@ export interface LoadGuard {
 
 /** A dry run discards its engines before they can report anything. */
 const NO_OWNER: InstanceOwner = {
-  codes: { refuseClients: () => undefined, switchLater: () => undefined },
+  codes: { refuseClients: () => undefined, switchLater: () => undefined, announceLater: () => undefined },
   isolated: () => undefined,
   entrySkipped: () => undefined,
   synchronizeAgain: () => undefined,
@@ -90,7 +90,7 @@ export class PluginHost {
     private readonly lastMulticasts: StoppingNode['lastMulticasts'],
   ) {
     this.sync = new SharedPhase(sync);
-    this.codes = new CodeSwitches(this, hub, node.clock, log);
+    this.codes = new CodeSwitches(this, hub, node, log);
     this.owner = {
       codes: this.codes,
       isolated: this.isolated,
@@ -521,7 +521,7 @@ export class PluginHost {
     const { service } = instance;
     this.loaded.set(service.name, instance);
     if (instance.origin !== undefined) ModuleOrigin.of(service.plugin)?.attach(instance.origin);
-    if (instance.request.code !== undefined) service.code?.supersedeFiles(instance.request.code.revision);
+    if (instance.request.code) this.codes.records.update(service.name, { deployed: instance.request.code.revision });
     if (this.started) service.awaitRing();
     this.node.router.attach(service);
     if (service.hasClients) this.hub.register(service);

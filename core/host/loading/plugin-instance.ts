@@ -18,6 +18,7 @@ import {
   type CapabilityUser,
 } from '../contract/capabilities.js';
 import { ClockScope } from './clock-scope.js';
+import { CodeRecords } from './code-record.js';
 import { CodeSwitch, type CodeOwner } from './code-switch.js';
 import { subsystemKey } from '../../base/subsystems.js';
 import type { Timer } from '../../base/clock.js';
@@ -148,7 +149,9 @@ export function createInstance(node: PluginEnvironment, request: LoadRequest, ow
     const ofNode = <T>(token: ServiceIdentifier<T>) => createCapability(capabilities, token, user);
     const disk = ofNode(DISK);
     const authority = node.authority.viewFor(user);
-    const code = gate.runsPluginHandlers ? new CodeSwitch(request, store, owner.codes) : undefined;
+    const code = gate.runsPluginHandlers
+      ? new CodeSwitch(request, new CodeRecords(store), node.clock, owner.codes)
+      : undefined;
     const context: PluginContext = {
       nodeId: identity.nodeId,
       clock,

@@ -1,6 +1,6 @@
 import type { Condition } from '../../base/conditions.js';
 import { nodeList } from '../../base/node-list.js';
-import type { CodeName, CodeVerdict, PluginCode } from '../../host/contract/plugin-code.js';
+import type { CodeFailure, CodeName, CodeVerdict, PluginCode } from '../../host/contract/plugin-code.js';
 import { REPLICATION } from '../conditions.js';
 import type { CodeStanding } from '../messages.proto.js';
 
@@ -9,11 +9,16 @@ type Member = CodeStanding & { readonly node: number };
 /** The refusal of a call that has come too late for the old code. */
 export const SWITCHING = 'the nodes are switching to other code; try again';
 
-export function standingOf({ running, supersededBy, offered, left }: PluginCode, servedAt: number): CodeStanding {
+/** Each hello and each report repeats the text of a failure. */
+const MAX_PROBLEM_LENGTH = 300;
+
+export function standingOf(code: PluginCode, servedAt: number): CodeStanding {
+  const { running, supersededBy, offered, left, rejected } = code;
   return {
     ...(supersededBy === undefined && { running }),
     ...(offered && { offered }),
     ...(left && { left }),
+    ...(rejected && { failed: { ...rejected, problem: rejected.problem.slice(0, MAX_PROBLEM_LENGTH) } }),
     revision: supersededBy ?? running.revision,
     servedAt,
     isForeign: false,
@@ -58,6 +63,12 @@ export class CodeChoice {
 
   has(node: number): boolean {
     return this.runs(node) || (this.code !== undefined && this.member(node)?.offered?.id === this.code.id);
+  }
+
+  /** How the code that this node runs has failed on another member, if it has. */
+  failureFor(nodeId: number): CodeFailure | undefined {
+    const { running } = this.member(nodeId)!;
+    return running && this.members.find(({ failed }) => failed?.id === running.id)?.failed;
   }
 
   /** The warning about the members that stand by, if there are any. */

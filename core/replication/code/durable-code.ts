@@ -37,7 +37,8 @@ export class DurableCode<S> {
   announce(): Uint8Array {
     const { machine } = this.copy;
     const { isForeign } = machine;
-    const hasServed = !isForeign && machine.start?.code === this.code.running.id && !this.code.supersededBy;
+    const isOwn = machine.start?.code === this.code.running.id && !this.code.supersededBy;
+    const hasServed = isOwn && !isForeign && !this.copy.isLoading;
     return CodeStanding.encode({ ...standingOf(this.code, hasServed ? machine.position.epoch : 0), isForeign });
   }
 
@@ -48,16 +49,22 @@ export class DurableCode<S> {
     this.choice = choice;
     this.code.chosen(choice?.verdictFor(context.nodeId, service.name));
     if (choice === undefined) return reports;
-    if (choice.closing !== undefined) return reports.filter((one) => choice.has(nodeOf(one)));
-    if (this.isSwitching) this.end();
-    return reports.filter((one) => choice.runs(nodeOf(one)));
+    if (!choice.has(context.nodeId)) this.retreat();
+    // Until the old code has read its log, nobody knows whether it has entries that only this code may apply.
+    const keepsEngine = (one: Report): boolean => choice.closing !== undefined || one.loading;
+    if (this.isSwitching && !reports.some((one) => nodeOf(one) === context.nodeId && keepsEngine(one))) this.end();
+    return reports.filter((one) => (keepsEngine(one) ? choice.has(nodeOf(one)) : choice.runs(nodeOf(one))));
   }
 
   /** Names the code in the epoch's first entry. Without an epoch, the members that stand by may be the cause. */
   complete(outcome: Plan | Availability): Plan | Availability {
     const { choice } = this;
     if (choice === undefined) return outcome;
-    if (!('epoch' in outcome)) return outcome.reason === 'too-few-members' ? (this.difference ?? outcome) : outcome;
+    if (!('epoch' in outcome)) {
+      if (outcome.reason !== 'too-few-members') return outcome;
+      this.retreat();
+      return this.difference ?? outcome;
+    }
     const { closing, code } = choice;
     return {
       ...outcome,
@@ -73,7 +80,7 @@ export class DurableCode<S> {
   /** The first entry of the epoch is applied. */
   epochServes({ start }: Plan): void {
     const { machine, context } = this.copy;
-    if (start.nextCode === undefined) return machine.isForeign ? undefined : this.code.served();
+    if (start.nextCode === undefined) return machine.isForeign ? undefined : this.code.served(true);
     if (!this.isSwitching || this.isSaving) return;
     if (machine.isForeign) return this.end();
     this.isSaving = true;
@@ -94,6 +101,11 @@ export class DurableCode<S> {
   private get difference(): Availability | undefined {
     const difference = this.choice!.difference(this.copy.service.name);
     return difference && unavailable('waiting', difference.text);
+  }
+
+  private retreat(): void {
+    const failure = this.choice!.failureFor(this.copy.context.nodeId);
+    if (failure !== undefined) this.code.retreat(failure);
   }
 
   private end(): void {

@@ -116,6 +116,8 @@ export class MemoryCode {
     if (choice?.has(nodeId) === false) this.role = 'standby';
     else this.role = choice !== undefined && choice.switching.length > 0 ? 'switching' : 'serving';
     this.code.chosen(choice?.verdictFor(nodeId, this.name));
+    const failure = this.role === 'standby' ? choice!.failureFor(nodeId) : undefined;
+    if (failure !== undefined) this.code.retreat(failure);
     // The requests that wait for the end of synchronization are refused first.
     if (this.isEnding) ring.whenRoom(() => this.code.switchNow());
     else if (this.offer !== this.announced || this.offer !== this.code.offered?.id) this.poll.start(QUORUM_POLL_MS);
@@ -124,7 +126,7 @@ export class MemoryCode {
   served(ringSeq: number): void {
     this.servedAt = ringSeq;
     this.hasLostState = false;
-    this.code.served();
+    this.code.served(this.isQuorate);
   }
 
   /** Before a planned stop of the only node that serves: lets a member with other code take the state, which would be lost otherwise. */
@@ -142,6 +144,10 @@ export class MemoryCode {
 
   /** Nodes that are cut off must not switch among themselves, because they would then lack the code of the others. */
   private get offer(): string | undefined {
-    return authorityOf(this.context).provider.quorate ? this.code.offered?.id : undefined;
+    return this.isQuorate ? this.code.offered?.id : undefined;
+  }
+
+  private get isQuorate(): boolean {
+    return authorityOf(this.context).provider.quorate;
   }
 }

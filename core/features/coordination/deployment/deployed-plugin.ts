@@ -1,6 +1,7 @@
 import { messageOf } from '../../../base/errors.js';
 import { rethrowViolation } from '../../../base/invariant.js';
 import type { HostedService } from '../../../host/hosted-service.js';
+import type { Rejection } from '../../../host/loading/code-switch.js';
 import { ModuleOrigin } from '../../../host/loading/module-origin.js';
 import type { PluginHost } from '../../../host/loading/plugin-host.js';
 import type { LoadRequest } from '../../../host/loading/plugin-instance.js';
@@ -8,7 +9,7 @@ import type { DeployedBundle } from '../../../client/protocol/deployment.js';
 import type { DeploymentActions, ServiceReport } from './contract.js';
 import type { DeploymentEngine } from './engine.js';
 import { Operations } from './operations.js';
-import type { Deployment } from './state.js';
+import { bundlesOf, type Deployment } from './state.js';
 
 /** The interval at which the entry that takes a deployment back is proposed again. */
 const REPEAT_MS = 1000;
@@ -43,6 +44,10 @@ export class DeployedPlugin {
     return this.tried?.revision === revision ? this.tried.problem : undefined;
   }
 
+  get neededBundles(): DeployedBundle[] {
+    return [this.deployment.current, this.unfinished?.bundle].filter((bundle) => bundle !== undefined);
+  }
+
   get report(): ServiceReport {
     const { revision } = this.deployment;
     return {
@@ -55,18 +60,21 @@ export class DeployedPlugin {
 
   /** Call it only while the stored deployments are current. */
   proceed(): void {
-    const { name, hosted, deployments } = this;
+    const { name, hosted, deployments, unfinished } = this;
     const { current, revision } = this.deployment;
     if (this.rejection !== undefined) return this.revert(this.rejection);
     if (deployments.imports.loads(current) !== true || deployments.replica.isStopping) return;
+    if (unfinished !== undefined && deployments.imports.loads(unfinished.bundle) === undefined) return;
     // A restart of the engine ends its offer, and an engine that has failed cannot follow it.
     const isPending = hosted?.code?.offered?.revision === revision && hosted.state !== 'failed';
     if (this.tried?.revision === revision && (this.serves || isPending || this.problem !== undefined)) return;
     this.tried = { revision };
     if (hosted !== undefined && hasNeedlessSection(this.host.requestOf(name))) this.replacedFile = revision;
     try {
-      const request = { ...requestFor(this.host, current, this.actions), code: { id: current.hash, revision } };
-      if (hosted === undefined) this.host.load([request]);
+      if (unfinished !== undefined && deployments.imports.loads(unfinished.bundle) === true)
+        this.host.codes.load(this.requestFor(unfinished.bundle, unfinished.revision));
+      const request = this.requestFor(current, revision);
+      if (this.hosted === undefined) this.host.codes.load(request);
       else if (this.serves) this.host.codes.keep(name, revision);
       else {
         this.host.codes.check(request);
@@ -92,10 +100,26 @@ export class DeployedPlugin {
     return this.deployments.current.services.get(this.name)!;
   }
 
-  /** How the engine of the current bundle has failed on this node, before it has served. */
-  private get rejection(): string | undefined {
+  /**
+   * The code that has served here last, if the daemon has restarted before its switch to the current one. That switch may not have
+   * happened on any node, so the old code has to apply the rest of its log, and to serve again if the new one fails.
+   */
+  private get unfinished(): { readonly bundle: DeployedBundle; readonly revision: number } | undefined {
+    const { hosted, deployment } = this;
+    if (this.tried !== undefined || (hosted !== undefined && hosted.code?.supersededBy === undefined)) return undefined;
+    const { served } = this.host.codes.records.of(this.name);
+    const bundle = bundlesOf(deployment).find(({ hash }) => hash === served?.id);
+    return bundle && bundle.hash !== deployment.current.hash ? { bundle, revision: served!.revision } : undefined;
+  }
+
+  private requestFor(bundle: DeployedBundle, revision: number): LoadRequest {
+    return { ...requestFor(this.host, bundle, this.actions), code: { id: bundle.hash, revision } };
+  }
+
+  /** How the engine of the current bundle has failed, before it has served. */
+  private get rejection(): Rejection | undefined {
     const rejected = this.hosted?.code?.rejected;
-    return rejected?.revision === this.deployment.revision ? rejected.problem : undefined;
+    return rejected?.revision === this.deployment.revision ? rejected : undefined;
   }
 
   private get state(): Pick<ServiceReport, 'state' | 'text'> {
@@ -108,7 +132,10 @@ export class DeployedPlugin {
       durability,
       remedy = `run "chorale plugin restart ${this.name}", deploy other code, or roll back`,
     } = hosted;
-    if (rejection !== undefined) return { state: 'failed', text: `it has failed in ${rejection}` };
+    if (rejection !== undefined) {
+      const place = rejection.node === this.deployments.context.nodeId ? '' : `on node ${rejection.node} `;
+      return { state: 'failed', text: `it has failed ${place}in ${rejection.problem}` };
+    }
     if (failure !== undefined && this.serves)
       return { state: 'failed', text: `it has failed in ${failure}; ${remedy}` };
     const { state = 'serving', text = '' } = durability?.status ?? {};
@@ -118,20 +145,20 @@ export class DeployedPlugin {
   }
 
   /**
-   * Members on which the new code has not failed switch back to the previous bundle. Without one they could not, so the old code must
-   * have been chosen again. A node that only catches up takes nothing back.
+   * Members on which the new code has not failed switch back to the previous bundle. Without one they return only if the new code
+   * cannot serve, so the old code must have been chosen again. A node that only catches up takes nothing back.
    */
-  private revert(problem: string): void {
+  private revert({ node, problem, wasServing }: Rejection): void {
     const { deployments, name: service } = this;
-    const { hasServed, verdict, rejected, running } = this.hosted!.code!;
+    const { hasServed, verdict, running } = this.hosted!.code!;
     const { previous, takenBack, isFinal } = this.deployment;
     const now = deployments.context.clock.now();
     const servesAgain = hasServed && verdict?.refusal === undefined;
-    const mayReturn = rejected!.wasServing && previous !== undefined;
+    const mayReturn = wasServing && previous !== undefined;
     const isDue = takenBack === undefined ? servesAgain || mayReturn : servesAgain && running.id === takenBack.hash;
     if (!isDue || isFinal || now - this.revertedAt < REPEAT_MS) return;
     this.revertedAt = now;
-    deployments.order(Operations.revert, { service, revision: this.deployment.revision, problem });
+    deployments.order(Operations.revert, { service, revision: this.deployment.revision, node, problem });
   }
 }
 

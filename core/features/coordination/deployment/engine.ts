@@ -87,7 +87,7 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
     this.apply(Operations.founded, ({ service, history, isNew }) => {
       if (this.state.services.has(service)) this.state.charters.founded(service, history, isNew);
     });
-    this.apply(Operations.revert, ({ service, revision: failed, problem }, { node, revision }) => {
+    this.apply(Operations.revert, ({ service, revision: failed, node, problem }, { revision }) => {
       coordinator.reverted(failed, `it has failed on node ${node} in ${problem}`);
       this.state.revert(service, failed, revision);
     });

@@ -61,11 +61,7 @@ export class Imports {
     }
     const isDue = (one: DeployedBundle): boolean =>
       this.problemOf(one) !== undefined && context.clock.now() - this.bundles.get(one.id)!.at >= RETRY_MS;
-    const needed = [...current.services].flatMap(([name, deployment]) =>
-      loader.service(name)?.serves === false && !isPlugin(deployment.current)
-        ? bundlesOf(deployment)
-        : deployment.current,
-    );
+    const needed = [...current.services].flatMap(([name, deployment]) => loader.neededBundles(name, deployment));
     const bundle = needed.find(({ id }) => !this.bundles.has(id)) ?? needed.find(isDue);
     if (bundle !== undefined)
       this.attempt(bundle, (problem) => this.bundles.set(bundle.id, { problem, at: context.clock.now() }));

@@ -10,6 +10,7 @@ import type { DeploymentActions, ServiceReport } from './contract.js';
 import { DeployedPlugin, requestFor } from './deployed-plugin.js';
 import { DeployedService } from './deployed-service.js';
 import type { DeploymentEngine } from './engine.js';
+import { bundlesOf, type Deployment } from './state.js';
 
 /** The services that are loaded or unloaded in one turn. */
 const STEPS_PER_TURN = 4;
@@ -47,6 +48,13 @@ export class Loader {
   service(name: string): DeployedService | DeployedPlugin | undefined {
     if (this.hasPlugin(name)) return this.isWanted(name) ? this.plugins.get(name) : undefined;
     return this.host.isDeployed(name) && this.isWanted(name) ? this.services.get(name) : undefined;
+  }
+
+  /** The bundles that this node has to import for a service. */
+  neededBundles(name: string, deployment: Deployment): DeployedBundle[] {
+    const service = this.service(name);
+    if (service instanceof DeployedPlugin) return service.neededBundles;
+    return service?.serves === false ? bundlesOf(deployment) : [deployment.current];
   }
 
   /** Whether the clients of a deployed service have to wait for it. A founding can be given up only while it has none. */
@@ -144,7 +152,7 @@ export class Loader {
     const removed = host.services
       .map(({ name }) => name)
       .filter((name) => host.isDeployed(name) || isReplaced(name))
-      .filter((name) => !this.isWanted(name));
+      .filter((name) => !this.isWanted(name) && !this.returnsToFiles(name));
     // A replica that starts after the node's resignation would become a voter, and leave without one.
     const missing = (this.engine.replica.isStopping ? [] : [...services.keys()]).filter(
       (name) =>
@@ -153,9 +161,14 @@ export class Loader {
     return [...removed.map((name) => () => this.unload(name)), ...missing.map((name) => () => this.load(name))];
   }
 
+  /** The first deployment of a plugin was taken back, and this node has yet to leave its code. */
+  private returnsToFiles(name: string): boolean {
+    return this.host.service(name)!.code?.files !== undefined && !this.engine.deletions.isPending(name);
+  }
+
   private unload(name: string): void {
     this.services.delete(name);
-    this.host.service(name)!.code?.supersedeFiles(0);
+    if (this.host.service(name)!.code !== undefined) this.host.codes.records.set(name, {});
     this.host.exchange([name], [], 'was removed');
   }
 

@@ -24,7 +24,12 @@ export const Operations = {
   /** The plugin of this revision has failed before it has served, and the earlier code serves again. */
   revert: ordered(
     8,
-    jsonCodec<{ readonly service: string; readonly revision: number; readonly problem: string }>(),
+    jsonCodec<{
+      readonly service: string;
+      readonly revision: number;
+      readonly node: number;
+      readonly problem: string;
+    }>(),
     Nothing,
   ),
 } as const;

@@ -9,12 +9,12 @@ import {
   local,
   ordered,
   type Branch,
+  type LibraryBindings,
   type Operation,
   type Plugin,
   type PluginContext,
 } from 'chorale/sdk';
 import { SessionClient, SessionEngine, change, read, type PartHost } from 'chorale/sdk/sessions';
-import type { SimulatedProgram } from 'chorale/testing';
 import { ModuleOrigin } from '../../../../core/host/loading/module-origin.js';
 
 export const KINDS = ['memory', 'durable', 'session'] as const;
@@ -24,6 +24,8 @@ export type Kind = (typeof KINDS)[number];
 export type Entry = readonly [id: string, version: number];
 
 export interface LedgerOptions {
+  /** The nodes on which the other options apply. Default: all. */
+  readonly onlyOn?: readonly number[];
   /** The hook that throws. */
   readonly fails?: 'load' | 'activated';
   /** `load` refuses the records that versions below this one have written. */
@@ -112,7 +114,8 @@ function engineOf(context: PluginContext, kind: Kind, version: number, options: 
 
 /** The plugin, as a daemon imports it from files. */
 export function ledger(kind: Kind, version: number, options: LedgerOptions = {}): Plugin {
-  const create = (context: PluginContext) => engineOf(context, kind, version, options);
+  const create = (context: PluginContext) =>
+    engineOf(context, kind, version, options.onlyOn?.includes(context.nodeId) === false ? {} : options);
   const plugin = definePlugin({ name: 'ledger', version: `${version}.0.0`, sdk: 1, service: SERVICE, create });
   new ModuleOrigin('/ledger.js', `files${version}`).exports(plugin);
   return plugin;
@@ -133,7 +136,7 @@ export class LedgerClient {
 
   constructor(
     private readonly kind: Kind,
-    private readonly program: SimulatedProgram,
+    private readonly program: LibraryBindings,
   ) {}
 
   add(id: string): Promise<number> {
@@ -142,6 +145,10 @@ export class LedgerClient {
 
   list(): Promise<Entry[]> {
     return this.kind === 'session' ? this.ask((client) => client.call(SESSION_LIST, null)) : this.send(LIST, null);
+  }
+
+  async close(): Promise<void> {
+    await this.handle?.finalize();
   }
 
   async send<Q, R>(operation: Operation<Q, R>, request: Q): Promise<R> {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Plugin } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
+import { SimulatedCluster, type SimulatedClusterOptions } from 'chorale/testing';
 import { Random } from '../../../../core/sdk/testing/random.js';
 import { KINDS, LedgerClient, SERVICE, ledger, type Entry, type Kind } from './ledger.js';
 
@@ -19,11 +19,12 @@ export class LedgerRun {
     file: Plugin | undefined,
     readonly nodes = [1, 2, 3],
     seed = 1,
+    create = (options: SimulatedClusterOptions) => new SimulatedCluster(options),
   ) {
     if (file !== undefined) for (const node of nodes) this.files.set(node, file);
     const plugins = (node: number): Plugin[] => (this.files.has(node) ? [this.files.get(node)!] : []);
     const log = process.env['SHOW_LOG'] ? { log: console.log } : {};
-    this.cluster = new SimulatedCluster({ nodes, seed, deployments: true, plugins, ...log });
+    this.cluster = create({ nodes, seed, deployments: true, plugins, ...log });
   }
 
   async start(): Promise<this> {

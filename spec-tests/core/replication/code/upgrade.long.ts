@@ -1,11 +1,14 @@
 import { expect } from 'chai';
 import { runWithFaults } from 'chorale/testing';
+import { runFailingDeployment } from './failure-run.js';
 import { LedgerClient, SERVICE, ledger } from './ledger.js';
 import { runUpgrades } from './upgrade-run.js';
 
 describe('upgrades of a plugin under faults', function () {
   this.timeout(120_000);
   for (let seed = 2; seed <= 13; seed++) it(`lose no update with seed ${seed}`, () => runUpgrades(seed));
+  for (let seed = 0; seed < 40; seed++)
+    it(`keep every result if the new code may fail, with seed ${seed}`, () => runFailingDeployment(seed));
 
   it('are made by a workload', async () => {
     const [first, second] = [ledger('session', 1), ledger('session', 2)];

@@ -137,11 +137,7 @@ describe('the code of a plugin', () => {
     run = await new LedgerRun('durable', undefined).start();
     await settled(run.cluster.deploy(1, ledger('durable', 1, { newestFormat: 1 })));
     await add(1, 'before');
-    const [sound, broken] = [ledger('durable', 2), ledger('durable', 2, { fails: 'load' })];
-    const second = definePlugin({
-      ...sound,
-      create: (context) => (context.nodeId === 2 ? broken : sound).create!(context),
-    });
+    const second = ledger('durable', 2, { fails: 'load', onlyOn: [2] });
     await assert.rejects(settled(run.cluster.deploy(1, second)), /node 2/);
     await run.cluster.run(3000);
     await add(1, 'after');
@@ -189,11 +185,7 @@ describe('the code of a plugin', () => {
     run = await new LedgerRun('durable', undefined, [1, 2]).start();
     for (const version of [1, 2]) await settled(run.cluster.deploy(1, ledger('durable', version)));
     await add(1, 'before');
-    const [sound, broken] = [ledger('durable', 3), ledger('durable', 3, { fails: 'load' })];
-    const third = definePlugin({
-      ...sound,
-      create: (context) => (context.nodeId === 1 ? sound : broken).create!(context),
-    });
+    const third = ledger('durable', 3, { fails: 'load', onlyOn: [2] });
     await assert.rejects(settled(run.cluster.deploy(1, third)), /earlier code.*node 2.*unknown format/);
     await run.serves(2);
     await settled(run.cluster.rollback(1, SERVICE.name));

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { expect } from 'chai';
+import type { Plugin } from 'chorale/sdk';
+import { ledger } from './ledger.js';
+import { LedgerRun } from './upgrade-run.js';
+
+describe("a switch of a plugin's code", () => {
+  let run: LedgerRun;
+  afterEach(() => run.cluster.close());
+  const settled = <T>(work: Promise<T>): Promise<T> => run.cluster.settled(work);
+  const add = (node: number, id: string): Promise<void> => settled(run.add(run.client(node), id));
+  const entries = async (nodes?: number[]): Promise<string> => (await run.check(nodes)).join(' ');
+
+  for (const fails of ['load', 'activated'] as const)
+    for (const command of ['a first deployment', '--fresh'])
+      for (const [nodes, failing] of [
+        [[1, 2], [1]],
+        [[1, 2], [2]],
+        [
+          [1, 2, 3],
+          [2, 3],
+        ],
+      ] as [number[], number[]][])
+        it(`is undone if ${fails} fails on ${failing.join()} of ${nodes.length} nodes: ${command}`, async () => {
+          run = await new LedgerRun('durable', ledger('durable', 1), nodes).start();
+          await add(1, 'before');
+          const second = ledger('durable', 2, { fails, onlyOn: failing });
+          if (command === '--fresh') for (const node of nodes) run.offer(node, second);
+          else
+            await assert.rejects(
+              settled(run.cluster.deploy(1, second)),
+              new RegExp(`earlier code.*node [${failing.join('')}]`),
+            );
+          await run.cluster.run(1500);
+          await run.serves(1);
+          await add(1, 'after');
+          expect(await entries()).to.equal('before,1 after,1');
+        });
+
+  /** Version 1 serves, and all nodes crash at this step of the next deployment. */
+  async function cutPower(origin: string, next: Plugin, step: 'offered' | 'replaced'): Promise<void> {
+    const first = ledger('durable', 1);
+    run = await new LedgerRun('durable', origin === 'files' ? first : undefined, [1, 2]).start();
+    if (origin !== 'files') await settled(run.cluster.deploy(1, first));
+    await add(1, 'before');
+    // Each step then lasts longer than the interval of `until`.
+    for (const node of run.nodes) run.cluster.disk(node).volume.latencyMs = 10;
+    void run.cluster.deploy(1, next).catch(() => undefined);
+    await run.cluster.until(
+      () => run.hosted(1).code![step === 'offered' ? 'offered' : 'running']?.version === '2.0.0',
+      step,
+    );
+    for (const node of run.nodes) run.cluster.crash(node);
+    run.cluster.start();
+  }
+
+  for (const origin of ['files', 'a deployment'])
+    for (const step of ['offered', 'replaced'] as const) {
+      it(`from ${origin} changes no result after a power cut when the code is ${step}`, async () => {
+        await cutPower(origin, ledger('durable', 2), step);
+        await run.serves(2);
+        expect(await entries()).to.equal('before,1');
+      });
+
+      it(`from ${origin} is undone after a power cut when failing code is ${step}`, async () => {
+        await cutPower(origin, ledger('durable', 2, { fails: 'load' }), step);
+        await run.cluster.run(2000);
+        await run.serves(1);
+        await add(1, 'after');
+        expect(await entries()).to.equal('before,1 after,1');
+      });
+    }
+
+  it('waits until the old code has read its log', async () => {
+    run = await new LedgerRun('durable', ledger('durable', 1), [1, 2]).start();
+    await add(1, 'before');
+    const { cluster, nodes } = run;
+    for (const node of nodes) cluster.crash(node);
+    for (const node of nodes) cluster.disk(node).volume.latencyMs = 200;
+    cluster.start();
+    for (const node of nodes) run.offer(node, ledger('durable', 2));
+    await run.serves(2);
+    expect(await entries()).to.equal('before,1');
+  });
+
+  it('is not undone by members that have missed it, after the other one has restarted', async () => {
+    run = await new LedgerRun('memory', ledger('memory', 1), [1, 2, 3, 4, 5]).start();
+    const { cluster } = run;
+    cluster.partition([1, 2, 3], [4, 5]);
+    await cluster.formed(1, 2, 3);
+    const second = ledger('memory', 2);
+    for (const node of [1, 2, 3]) run.offer(node, second);
+    await run.serves(2, [1, 2, 3]);
+    await add(1, 'before');
+    await cluster.run(100);
+    cluster.crash(3);
+    cluster.start();
+    await cluster.formed(1, 2, 3);
+    cluster.partition([1, 2], [3, 4, 5]);
+    await cluster.formed(3, 4, 5);
+    await add(4, 'refused');
+    await add(3, 'after');
+    expect(await entries([3])).to.equal('before,2 after,2');
+  });
+});
