@@ -168,7 +168,7 @@ export class CatchUpTarget<S> {
     this.progressLogged = now;
     const amount = `${Math.round(this.bytes / 1024)} KiB in ${((now - this.began) / 1000).toFixed(1)} s`;
     logger.log(
-      isDone && !this.hadSnapshot ? 'info' : 'notice',
+      isDone && !this.hadSnapshot ? 'debug' : 'notice',
       `Service ${service.name} ${isDone ? 'has caught up' : 'is catching up'} with node ${this.plan.source}: ${amount}`,
     );
     return isDone;
