@@ -1,4 +1,4 @@
-import { concat, u32At } from '../base/bytes.js';
+import { concat } from '../base/bytes.js';
 import type { Clock } from '../base/clock.js';
 import type { Condition } from '../base/conditions.js';
 import { messageOf } from '../base/errors.js';
@@ -12,7 +12,7 @@ import { PINS_CLIENTS, SUBCLASS_HOOKS, type ServiceEngine } from '../host/contra
 import { RequestPostponed, type Client, type RequestHandler } from '../host/contract/client-handling.js';
 import type { ServiceRing } from '../host/contract/service-ring.js';
 import type { SyncParticipant } from '../host/sync/participant.js';
-import { Guarantee, type MessageReceiver, type RingId } from '../base/ring.js';
+import type { MessageReceiver, RingId } from '../base/ring.js';
 import { isThirdPartyId } from '../base/service-table.js';
 import { synchronous, type NoPromise, type Synchronous } from '../base/synchronous.js';
 import { oneStep, type Turns, type Steps } from '../base/turns.js';
@@ -41,7 +41,6 @@ import {
   type OrderedContext,
   type ReplyTo,
 } from './engine-types.js';
-import { OPERATION_BYTES, OperationField, operationOf, timeOf } from './engine-wire.js';
 import type { Expiries } from './expiries.js';
 import { LocalClients, NO_CALL } from './local-clients.js';
 import { MemoryMode } from './memory-mode.js';
@@ -49,7 +48,8 @@ import { Expired, Gone } from './messages.proto.js';
 import type { EnginePort, ReplicationMode } from './mode.js';
 import { MovableClients, unwatched } from './movable-clients.js';
 import type { ReplicaObserver } from './observer.js';
-import { OwnerNames, nodeOfOwner, ownerId, runOfOwner, type OwnerId } from './owner.js';
+import { OrderedOperations } from './ordered-operations.js';
+import { nodeOfOwner, ownerId, runOfOwner, type OwnerId } from './owner.js';
 import type { RejoinRules } from './quorum/rejoin.js';
 import type { ServiceQuorum } from './quorum/service-quorum.js';
 import type { SnapshotRecord } from './snapshot-blocks.js';
@@ -82,11 +82,6 @@ const HOOKS = [
   'localSnapshot',
   'loadLocal',
 ];
-
-interface OrderedHandler {
-  readonly guarantee: Guarantee;
-  apply(request: Uint8Array, context: OrderedContext): void;
-}
 
 /**
  * Base class for the engine of a service with replicated state `S`. It provides:
@@ -143,15 +138,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   readonly #clients: LocalClients;
   readonly #movable = new MovableClients(() => this.ownersGone.length > 0);
   readonly #turns: Turns;
-  readonly #isSafeByDefault: boolean;
   /** Undefined until the engine serves a direct message. */
   #direct: DirectMessages | undefined;
   readonly #createDirect: () => DirectMessages;
   readonly #run: number;
-  readonly #ordered: (OrderedHandler | undefined)[] = [];
-  readonly #ownerNames = new OwnerNames();
-  readonly #header = new Uint8Array(OPERATION_BYTES);
-  readonly #headerData = new DataView(this.#header.buffer);
+  readonly #ordered: OrderedOperations;
 
   constructor(context: PluginContext, identity: EngineIdentity, initial: S) {
     const { id, name, priority = 10, version = 0, generation = 0, catchUp = true, requireQuorum = true } = identity;
@@ -169,8 +160,6 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.#run = 1 + context.entropy.below(2 ** 32 - 1);
     this.#clients = new LocalClients(this.nodeId, this.#run);
     this.#turns = turnsOf(context);
-    // A durable operation is applied only when it is committed, however it was delivered.
-    this.#isSafeByDefault = identity.safe ?? identity.durable !== true;
     this.state = initial;
     const observer = context.replicaObserver as ReplicaObserver | undefined;
     const ownPort = this.#port(generation);
@@ -180,6 +169,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this[DURABLE] = durable;
     this[DURABILITY] = durable?.replica;
     const mode = (this.#mode = durable ?? new MemoryMode(context, port, catchUp, requireQuorum, identity.isStored));
+    // A durable operation is applied only when it is committed, however it was delivered.
+    this.#ordered = new OrderedOperations(ownPort, mode, this.machine, identity.safe ?? identity.durable !== true);
     this.#quorum = mode instanceof MemoryMode ? mode.quorum : undefined;
     this[REPLICA_CHECK] = mode instanceof MemoryMode ? (departure) => mode.checkDeparture(departure) : undefined;
     this[IN_MEMORY_REPLICA] = mode instanceof MemoryMode ? mode : undefined;
@@ -339,18 +330,14 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   ): void {
     checkKind(operation, 'ordered');
     refuseAsyncOperation(operation, handle);
-    this.#mode.served?.(operation.id);
     const { request } = operation;
-    this.#ordered[operation.id] = {
-      guarantee: this.#guaranteeOf(operation),
-      apply: (body, context) => {
-        const asked = operation.inPlace === true ? viewed(request, body) : request.decode(body);
-        const reply = synchronous(handle(asked, this.#movable.watch(context, handle)), 'the handler');
-        if (reply === LATER) return;
-        this.#mode.replied?.(operation.reply, reply);
-        this.reply(context, operation, reply);
-      },
-    };
+    this.#ordered.serve(operation, (body, context) => {
+      const asked = operation.inPlace === true ? viewed(request, body) : request.decode(body);
+      const reply = synchronous(handle(asked, this.#movable.watch(context, handle)), 'the handler');
+      if (reply === LATER) return;
+      this.#mode.replied?.(operation.reply, reply);
+      this.reply(context, operation, reply);
+    });
     if (operation.isCommand) return this.#refuseClients(operation.id);
     this.flowControlled.add(operation.id);
     this.#answer(operation.id, (owner, call, body) => {
@@ -363,7 +350,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
         this.orderedRequestSuffix?.(this.#clients.byOwner.get(owner)!, operation.id, call),
         'orderedRequestSuffix',
       );
-      if (!this.#send(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
+      if (!this.#ordered.submit(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
         throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');
       }
     });
@@ -469,9 +456,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** Multicasts an ordered operation on this node's own behalf, as soon as possible. No reply is sent. */
   protected command<Q>(operation: Operation<Q, unknown> & Exactly<'request', Q>, request: Q): void {
     if ((operation.kind as string) === 'direct') throw new Error(`operation ${operation.id} is direct: use sendTo`);
-    const body = operation.request.encode(request);
-    this.#writeHeader(operation.id, 0, 0);
-    this.#mode.originate('OPERATION', concat([this.#header, body]), this.#guaranteeOf(operation));
+    this.#ordered.originate(operation, operation.request.encode(request));
   }
 
   /**
@@ -481,7 +466,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected askFor<Q>(operation: Operation<Q, unknown>, request: Q, owner: OwnerId, call = NO_CALL): boolean {
     if (operation.isCommand) throw new Error(`operation ${operation.id} is a command: use command`);
     if (!this.#clients.byOwner.has(owner) || this.ring.synchronizing || !this.#mode.takesChanges) return false;
-    return this.#send(operation, call, owner, operation.request.encode(request));
+    return this.#ordered.submit(operation, call, owner, operation.request.encode(request));
   }
 
   /** Whether the client is connected to this node. */
@@ -576,17 +561,10 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       this.#mode.replied?.(operation.reply, reply);
       this.reply(to, operation, reply);
     } catch (thrown) {
-      if (!this.#failsOnlyCall(operation.id, to, thrown)) this.#clients.fail(unwatched(to), refusalOf(thrown));
+      if (!this.#ordered.failsOnlyCall(operation.id, to, thrown)) this.#clients.fail(unwatched(to), refusalOf(thrown));
     } finally {
       this.#quorum?.executed();
     }
-  }
-
-  #failsOnlyCall(operation: number, context: OrderedContext, thrown: unknown): boolean {
-    if (thrown instanceof SaError || this.#mode.survives?.(operation, context.sequence, thrown) !== true) return false;
-    const cause = `the handler of operation ${operation} of service ${this.name} has thrown: ${messageOf(thrown).slice(0, 300)}`;
-    this.#clients.refuse(context, 'ERR_FAILED_OPERATION', cause);
-    return true;
   }
 
   #ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
@@ -630,27 +608,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     };
   }
 
-  #execute(message: Uint8Array, sender: number, sequence: number): void {
-    const handler = this.#ordered[operationOf(message)]!;
-    const call = u32At(message, OperationField.CALL);
-    const run = u32At(message, OperationField.RUN);
-    const owner = this.#ownerNames.of(sender, run, u32At(message, OperationField.CONNECTION));
-    const time = timeOf(message);
-    const context = { owner, call, node: sender, time, sequence, revision: sequence };
-    try {
-      handler.apply(message.subarray(OPERATION_BYTES), context);
-    } catch (thrown) {
-      if (this.#failsOnlyCall(operationOf(message), context, thrown)) return;
-      this.#clients.fail(context, refusalOf(thrown));
-      if (!(thrown instanceof SaError) && this.#mode.dropsMalformed) throw thrown;
-    }
-  }
-
   #gone({ run, connection }: Gone, sender: number): boolean {
     if (this.participants.get(sender)?.run !== run) return false;
     if (connection !== undefined) {
       const gone = ownerId(sender, run, connection);
-      this.#ownerNames.forget(sender, connection);
+      this.#ordered.forget(sender, connection);
       this.#ownersGone((owner) => owner === gone, false);
       return true;
     }
@@ -659,24 +621,6 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.#ownersGone((owner) => nodeOfOwner(owner) === sender, false);
     this.#turns.inOrder(oneStep(() => synchronous(this.nodeStopped?.(sender), 'nodeStopped')));
     return true;
-  }
-
-  #send<Q>(operation: Operation<Q, unknown>, call: number, owner: OwnerId, body: Uint8Array): boolean {
-    this.#writeHeader(operation.id, call, this.#clients.byOwner.get(owner)!.id);
-    return this.#mode.submit([this.#header, body], this.#guaranteeOf(operation), owner, call);
-  }
-
-  #guaranteeOf({ safe = this.#isSafeByDefault }: Pick<Operation<unknown, unknown>, 'safe'>): Guarantee {
-    return safe ? Guarantee.SAFE : Guarantee.AGREED;
-  }
-
-  #writeHeader(operation: number, call: number, connection: number): void {
-    const data = this.#headerData;
-    data.setUint32(OperationField.ID, operation, true);
-    data.setUint32(OperationField.CALL, call, true);
-    data.setUint32(OperationField.CONNECTION, connection, true);
-    data.setUint32(OperationField.RUN, this.#run, true);
-    data.setBigInt64(OperationField.TIME, this.machine.epochNs(), true);
   }
 
   #port(generation: number): EnginePort<S> {
@@ -694,7 +638,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
         Object.assign(this, members);
         this.#direct?.wake();
       },
-      guaranteeOf: (operation) => this.#ordered[operation]?.guarantee,
+      guaranteeOf: (operation) => this.#ordered.guaranteeOf(operation),
       rank: () => this.expiryRank?.() ?? [...this.participants.keys()].indexOf(this.nodeId),
       announce: (key, stamp) => this.#mode.originate('EXPIRED', Expired.encode({ key, stamp })),
       announcement: () => synchronous(this.announcement(), 'announcement'),
@@ -717,7 +661,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
         this.expiries.participantsChanged();
       },
       onOperation: (message, sender, sequence) => {
-        this.#execute(message, sender, sequence);
+        this.#ordered.execute(message, sender, sequence);
         this.#quorum?.executed();
       },
       onGone: (gone, sender) => this.#gone(gone, sender),
