@@ -203,7 +203,7 @@ async function bundleDaemon(shared) {
  * the shared files that they need.
  */
 async function bundleExports(shared, { outputs }) {
-  const resolver = 'node_modules/import-meta-resolve/index.js';
+  const [resolver, lexer] = ['node_modules/import-meta-resolve/index.js', 'node_modules/acorn/dist/acorn.mjs'];
   const checks = filesOfPlugins().filter((file) => file.endsWith('/host-check.js'));
   const names = Object.fromEntries([
     ...Object.values(outputs).flatMap(({ entryPoint, exports }) =>
@@ -211,9 +211,10 @@ async function bundleExports(shared, { outputs }) {
     ),
     ...checks.map((file) => [file, ['default']]),
     [resolver, ['moduleResolve', 'resolve']],
+    [lexer, ['tokenizer']],
   ]);
   const used = new Set();
-  const specifierOf = (file) => (file === resolver ? 'import-meta-resolve' : `./${file}`);
+  const specifierOf = (file) => /^node_modules\/([^/]+)/.exec(file)?.[1] ?? `./${file}`;
   const rows = Object.keys(names).map((file) => `'${file}': () => require('${specifierOf(file)}')`);
   await bundleScript('libraries', without(shared, used), {
     stdin: { contents: `export default { ${rows.join()} };`, resolveDir: '.' },
@@ -227,7 +228,7 @@ async function bundleExports(shared, { outputs }) {
   ]);
   // These hooks run on a thread of their own.
   sources.push([FRESH_HOOKS, (await bundleModule(FRESH_HOOKS, { write: false })).outputFiles[0].text]);
-  const files = { ...EXPORTS, 'import-meta-resolve': resolver };
+  const files = { ...EXPORTS, 'import-meta-resolve': resolver, acorn: lexer };
   writeFileSync(`${BUNDLE}/libraries.json`, JSON.stringify({ files, sources: Object.fromEntries(sources) }));
   return used;
 }

@@ -7,7 +7,8 @@ import { fingerprintOf } from '../../../core/host/loading/fingerprint.js';
 
 const FILES = {
   'index.mjs': "import './rules.cjs'; import 'node:fs'; import 'protobufjs'; // from './host.json'",
-  'rules.cjs': "/**\n * Not from './host.json'.\n */ require('rates'); log(`from './token'`); require('./addon.node');",
+  'rules.cjs':
+    "/**\n * Not from './host.json'.\n */ require('rates'); log(`from './token'`, \"from './host.json'\"); require('./addon.node');",
   'host.json': '{}',
   token: 'secret',
   'addon.node': 'machine code',
@@ -45,6 +46,26 @@ describe("the hash of a plugin's files", () => {
   it('does not depend on a file that only a comment or a string names', async () => {
     for (const file of ['host.json', 'token'] as const) expect(await hashWith(file), file).to.equal(await hashWith());
   });
+
+  for (const [name, text] of Object.entries({
+    'after a string that looks like a comment': "const url = 'see //host'; import './part.mjs';",
+    'after a template that looks like a comment': "log(`\n/* `); import './part.mjs'; /* end */",
+    'after a regular expression with a quote': "/['`]/.test(name); export * from './part.mjs';",
+    'with a comment in the call': "await import(/* optional */ './part.mjs');",
+    'by a template': 'await import(`./part.mjs`);',
+    "by a bundler's function": "__require('./part.mjs');",
+    'with a space in its name': "import './a part.mjs';",
+    'after a decorator': "@injectable() class A { b!: number }\nimport { c } from './part.mjs';",
+    'as the output of TypeScript': "import './typed.mjs';",
+  }))
+    it(`changes with a file that is imported ${name}`, async () => {
+      const hashOf = (part: string): Promise<string> => {
+        for (const file of ['part.mjs', 'a part.mjs', 'typed.mts']) writeFileSync(join(directory, file), part);
+        return fingerprintOf(join(directory, 'index.mjs'));
+      };
+      writeFileSync(join(directory, 'index.mjs'), text);
+      expect(await hashOf('1')).not.to.equal(await hashOf('2'));
+    });
 
   it('includes the imports of an entry that is a symbolic link', async () => {
     symlinkSync(install(), join(directory, 'link.mjs'));
