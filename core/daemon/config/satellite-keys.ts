@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import type { Cipher } from '../../base/cipher.js';
 import { messageOf } from '../../base/errors.js';
+import { MAX_FILE_BYTES, readFileUpTo } from '../../platform/text/read-file.js';
 import { masterKey } from '../../base/satellite-keys.js';
 import type { SatelliteConfig } from './model.js';
 
@@ -36,7 +36,7 @@ export function readOwnKey({ keyFile, nodeId }: SatelliteConfig): Uint8Array {
 
 function read(file: string, directive: string, command: string): Uint8Array {
   try {
-    return readFileSync(file);
+    return readFileUpTo(file, MAX_FILE_BYTES);
   } catch (error) {
     throw new Error(`${directive}: the key cannot be read: ${messageOf(error)}; make it with "${command}"`, {
       cause: error,

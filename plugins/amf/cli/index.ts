@@ -1,7 +1,7 @@
 import {
   CommandError,
   CommandExit,
-  MAX_FILE_BYTES,
+  TooLargeError,
   countOption,
   decodeConfig,
   done,
@@ -22,6 +22,7 @@ import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from '../configuration/agents.js';
 import { Document } from '../configuration/document.js';
 import { checkConfiguration, readConfiguration } from '../configuration/index.js';
+import { MAX_FILE_BYTES } from '../configuration/limits.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
 import { withHostsOfNodes, withoutOtherSections } from '../configuration/text.js';
 import { configurationSchema } from '../index.js';
@@ -239,8 +240,11 @@ async function probeElsewhere(
 
 function readText(file: string): string {
   try {
-    return withHostsOfNodes(decodeConfig(readFileUpTo(file, MAX_FILE_BYTES)));
+    // The limit is for UTF-8, and a file in UTF-16 is twice as long.
+    return withHostsOfNodes(decodeConfig(readFileUpTo(file, 2 * MAX_FILE_BYTES + 2)));
   } catch (error) {
-    throw new CommandError(CommandExit.FAILED, `${file} cannot be read: ${messageOf(error)}`);
+    const cause =
+      error instanceof TooLargeError ? `it is too long, and the limit is ${MAX_FILE_BYTES} bytes` : messageOf(error);
+    throw new CommandError(CommandExit.FAILED, `${file} cannot be read: ${cause}`);
   }
 }

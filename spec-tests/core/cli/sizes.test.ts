@@ -35,7 +35,7 @@ describe('cli: input past a limit', () => {
         testProgram()
           .run(...command.split(' '), file)
           .catch(messageOf);
-      expect(await refusal(image)).to.match(/it has 3000.0 MB, and the limit is \d+ [KM]B/);
+      expect(await refusal(image)).to.match(/it (has 3000.0 MB|is too long), and the limit is \d+ (KB|MB|bytes)/);
       expect(await refusal('/dev/zero')).to.contain('it is too long, and the limit is');
     });
   }

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { attempt, messageOf } from '../../../base/errors.js';
+import { MAX_FILE_BYTES, TooLargeError, readFileUpTo } from '../../../platform/text/read-file.js';
 import { decodeText } from '../../../base/text-encoding.js';
 import type { HttpConfig, HttpTlsConfig } from '../../config/model.js';
 
@@ -108,10 +109,10 @@ function read(directive: string, file: string): Buffer {
   try {
     // A pipe would block the ring.
     if (statSync(file).isFIFO()) throw new Error(`${file} is a pipe`);
-    return readFileSync(file);
+    return Buffer.from(readFileUpTo(file, MAX_FILE_BYTES));
   } catch (error) {
-    throw new Error(`${directive}: ${messageOf(error)}: create the file and make it readable for the daemon`, {
-      cause: error,
-    });
+    const remedy =
+      error instanceof TooLargeError ? 'name another file' : 'create the file and make it readable for the daemon';
+    throw new Error(`${directive}: ${messageOf(error)}: ${remedy}`, { cause: error });
   }
 }

@@ -13,14 +13,14 @@ export type KeyCommand =
 
 /** Parses a whole key file; `-` is standard input. Rejects with a CommandError that names the line. */
 export async function readKeyFile(file: string, stdin: AsyncIterable<Uint8Array>): Promise<KeyCommand[]> {
+  const name = file === '-' ? 'standard input' : file;
   let bytes: Buffer;
   try {
     bytes = file === '-' ? configBytes(await readUpTo(stdin, MAX_FILE_BYTES)) : (await readConfigFile(file)).bytes;
   } catch (error) {
-    const text = `${file} cannot be read: ${(error as Error).message}. Name a file that can be read, or -`;
+    const text = `${name} cannot be read: ${(error as Error).message}. Name a file that can be read, or -`;
     throw failed(text);
   }
-  const name = file === '-' ? 'standard input' : file;
   return linesOf(bytes).flatMap((line, i) => {
     const where = `${name}:${i + 1}`;
     if (typeof line !== 'string' && !isComment(line))
