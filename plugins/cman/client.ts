@@ -220,9 +220,15 @@ export class CmanClient {
     await this.ask(Command.UPDATE_DEVICE, device(name, votes));
   }
 
-  /** Must be repeated within `quorum_dev_poll`. */
-  async pollQuorumDevice(isAvailable: boolean): Promise<void> {
-    await this.ask(Command.POLL_DEVICE, numbers(Number(isAvailable)));
+  /**
+   * Must be repeated within `quorum_dev_poll`. `choice` names the node whose side of a partition keeps the votes, or 0 while that is
+   * in doubt, and expires after `validMs`. Without it, a side that needs the votes waits at least 10 s before it fences.
+   */
+  async pollQuorumDevice(
+    isAvailable: boolean,
+    choice?: { readonly master: number; readonly validMs: number },
+  ): Promise<void> {
+    await this.ask(Command.POLL_DEVICE, numbers(Number(isAvailable), choice?.master ?? 0, choice?.validMs ?? 0));
   }
 
   /** Removes the device and its votes, like `cman_unregister_quorum_device`. */

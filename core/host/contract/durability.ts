@@ -57,6 +57,11 @@ export interface TieBreaker {
   /** The voter with the lowest rank, a u32, breaks ties; among equal ranks, the one with the lowest id. */
   readonly rankOf?: (nodeId: number) => number;
   readonly device?: DeviceVote;
+  /**
+   * @internal For a device whose vote can count on both sides of a partition for a while: whether it has chosen this ring. Missing
+   * unless this ring and the absent nodes would each be quorate with that vote.
+   */
+  readonly verdict?: 'pending' | 'won' | undefined;
 }
 
 /** The vote of a quorum device that withdraws it from one side before the other side can use it. */

@@ -2,9 +2,7 @@ import { stays } from 'chorale/sdk/internal';
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
 import type { Membership } from './membership.js';
 import type { CmanNode } from './node-table.js';
-import { count } from './quorum.js';
-
-const votesOf = (nodes: readonly CmanNode[]): number => nodes.reduce((sum, { votes }) => sum + votes, 0);
+import { count, votesOf } from './quorum.js';
 
 /** Whether the remaining members stay quorate. A node knows only its own quorum device, so each member has to be asked. */
 export function checkVotes(departure: Departure, membership: Membership, twoNode: boolean): DepartureAnswer {

@@ -15,6 +15,14 @@ export function votingDeviceOf(votes: number, holdsMs: number): VotingDevice {
   return { votes, needsHalf: false, staleMs, delayMs: (1 + CYCLE_SHARE) * staleMs };
 }
 
+/** The part of a poll that only `chorale qdisk run` sends. */
+export interface Choice {
+  /** The disk's master, whose side of a partition keeps the votes; 0 if that node, or this one, may be about to lose them. */
+  readonly master: number;
+  /** The time until the next cycle is overdue. */
+  readonly validMs: number;
+}
+
 /** The quorum device: a client on this node that periodically reports whether its votes count. */
 export class QuorumDevice implements DeviceVote {
   state: typeof NodeState.MEMBER | typeof NodeState.DEAD = NodeState.DEAD;
@@ -22,6 +30,7 @@ export class QuorumDevice implements DeviceVote {
   keeper: object | undefined;
   votesSince = Infinity;
   private polledAt = -Infinity;
+  private choice: Choice | undefined;
   private ringAt: number;
   private staleMs = MIN_STALE_MS;
   private readonly silence: Timer;
@@ -47,6 +56,13 @@ export class QuorumDevice implements DeviceVote {
     return this.votes > 0 && this.polledAt >= this.ringAt + this.staleMs;
   }
 
+  /** Whether the votes will stay with these members. For a program that names no master, only time can tell. */
+  hasChosen(members: readonly number[]): boolean {
+    const { choice } = this;
+    if (choice === undefined) return this.isForThisRing;
+    return members.includes(choice.master) && this.clock.now() <= this.polledAt + choice.validMs;
+  }
+
   maxDelayMs(ringMs: number): number {
     return ringMs + (1 + CYCLE_SHARE) * this.staleMs;
   }
@@ -61,8 +77,9 @@ export class QuorumDevice implements DeviceVote {
   }
 
   /** A poll by the client, valid for `holdsMs`. */
-  polled(isAvailable: boolean, holdsMs: number): void {
+  polled(isAvailable: boolean, holdsMs: number, choice?: Choice): void {
     const now = this.clock.now();
+    this.choice = choice;
     // After a pause of the daemon, the poll may be read before the timer has expired.
     if (isAvailable && (!this.isUp || now > this.polledAt + holdsMs)) this.votesSince = now;
     this.polledAt = now;

@@ -4,7 +4,7 @@ import type { CmanConfiguration } from './configuration.js';
 import { votingDeviceOf, type QuorumDevice } from './device.js';
 import { encodeFenceStatus, encodeKill, KillReason, MAX_CLUSTER_NAME, type Transition } from './messages.js';
 import { NodeTable, type CmanNode } from './node-table.js';
-import { count, type Count, type CountingRules } from './quorum.js';
+import { count, votesOf, type Count, type CountingRules } from './quorum.js';
 
 export interface MembershipListener {
   /** Sends to all nodes, or to one. */
@@ -259,7 +259,16 @@ export class Membership {
     const rules = { votes, ownVotes: this.own.votes, expectedVotes, voting, disjoint: twoNode || device !== undefined };
     const isFenced = (nodeId: number): boolean => this.nodes.get(nodeId)?.fencing.isFenced === true;
     if (twoNode) return { ...rules, isFenced, tieBreaker: { by: 'fencing' } };
-    return { ...rules, ...(device && { tieBreaker: { by: 'device', device } }) };
+    return { ...rules, ...(device && { tieBreaker: { by: 'device', device, verdict: this.verdictOf(device) } }) };
+  }
+
+  /** If the absent nodes cannot be quorate even with the device, they fence nobody, and this ring need not wait for its choice. */
+  private verdictOf(device: QuorumDevice): 'pending' | 'won' | undefined {
+    const { all, members, memberIds } = this.nodes;
+    const [own, absent] = [votesOf(members), votesOf(all) - votesOf(members)];
+    const isContested = device.isUp && own < this.quorum && absent > 0 && absent + device.votes >= this.quorum;
+    if (!isContested) return undefined;
+    return device.hasChosen(memberIds) ? 'won' : 'pending';
   }
 
   /** All nodes of the ring have introduced themselves. */

@@ -17,6 +17,10 @@ export interface CountingRules {
   readonly minQuorum: number;
 }
 
+export function votesOf(nodes: readonly Voter[]): number {
+  return nodes.reduce((sum, { votes }) => sum + votes, 0);
+}
+
 /** cman's quorum calculation. */
 export function count(members: readonly Voter[], { deviceVotes, twoNode, minQuorum }: CountingRules): Count {
   const highestExpected = Math.max(0, ...members.map(({ expectedVotes }) => expectedVotes));

@@ -211,9 +211,12 @@ export class Commands {
         this.device.close();
         membership.device = undefined;
         return 0;
-      case Command.POLL_DEVICE:
-        this.device.polled(argument !== 0, configuration().devicePollMs);
+      case Command.POLL_DEVICE: {
+        // libcman sends only the first number.
+        const choice = body.u32(8) > 0 ? { master: body.u32(4), validMs: body.u32(8) } : undefined;
+        this.device.polled(argument !== 0, configuration().devicePollMs, choice);
         return 0;
+      }
 
       // Notifications, and messaging between clients
       case Command.NOTIFY:

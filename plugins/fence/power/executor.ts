@@ -1,4 +1,4 @@
-import type { DeviceVote, QuorumRules, Timer } from 'chorale/sdk/engine';
+import type { QuorumRules, Timer } from 'chorale/sdk/engine';
 import { fencingUsesOf } from '../agents/arguments.js';
 import { isFabric } from '../agents/fabric.js';
 import type { ConfiguredNode } from '../configuration/types.js';
@@ -38,7 +38,6 @@ export class Executor {
   private readonly interruptions = new Map<number, number>();
   /** In a cluster of two, from this node's first attempt until the other node is fenced or back. */
   private contest: { readonly nodeId: number; readonly caseId: string; readonly race: Race } | undefined;
-  private ringAt = 0;
   private readonly timer: Timer;
   private domain: Domain | undefined;
   /** This node's confirmation has not been delivered yet. */
@@ -53,10 +52,10 @@ export class Executor {
   /** The domain of a new ring; undefined while one is being synchronized. */
   setDomain(domain: Domain | undefined): void {
     this.domain = domain;
-    this.ringAt = this.dependencies.clock.now();
+    const now = this.dependencies.clock.now();
     this.isConfirming = false;
     this.asked.clear();
-    for (const [nodeId, end] of this.attemptEnds) if (end === Infinity) this.interruptions.set(nodeId, this.ringAt);
+    for (const [nodeId, end] of this.attemptEnds) if (end === Infinity) this.interruptions.set(nodeId, now);
     this.attemptEnds.clear();
   }
 
@@ -76,7 +75,7 @@ export class Executor {
   /** The time until the victim's next attempt; undefined before it is confirmed. */
   waitMsOf(nodeId: number, one: Case): number | undefined {
     const leftMs = this.delays.leftMsOf(nodeId, one);
-    return leftMs === 0 && (this.mayHaveStaleVote || this.needsVoteOfVictim(nodeId)) ? VOTE_POLL_MS : leftMs;
+    return leftMs === 0 && (this.awaitsVerdict || this.needsVoteOfVictim(nodeId)) ? VOTE_POLL_MS : leftMs;
   }
 
   get times(): FailoverTimes {
@@ -87,7 +86,7 @@ export class Executor {
       ...(silenceMs < Infinity && { silenceMs }),
       ...(postFailDelayMs < Infinity && { postFailDelayMs }),
       leaseMs: contact.leaseMs,
-      raceMs: this.mayRace && this.device?.isForThisRing !== true ? twoNodeDelayMs : 0,
+      raceMs: this.mayRace ? twoNodeDelayMs : 0,
     };
   }
 
@@ -184,31 +183,23 @@ export class Executor {
     return going.length > 0 && !isQuorateWithout([...going, victim]);
   }
 
-  /** The quorum device, if it votes for this node and for only one side. */
-  private get device(): DeviceVote | undefined {
-    const { by, device } = this.dependencies.rules()?.tieBreaker ?? {};
-    return by === 'device' && device !== undefined && device.votesSince < Infinity ? device : undefined;
+  /** The side that a quorum disk will exclude keeps the disk's votes for some cycles, and must not use them to fence the winner. */
+  private get awaitsVerdict(): boolean {
+    return this.dependencies.rules()?.tieBreaker?.verdict === 'pending';
   }
 
-  /** The losing side of a partition keeps a quorum disk's votes for some cycles. Two nodes settle that sooner by their race. */
-  private get mayHaveStaleVote(): boolean {
-    const { device, domain, dependencies } = this;
-    if (device === undefined || device.isForThisRing || this.mayRace) return false;
-    let surplus = 0;
-    for (const [nodeId, votes] of dependencies.rules()!.votes)
-      surplus += domain?.members.includes(nodeId) ? votes : -votes;
-    return surplus <= 0 && dependencies.clock.now() < this.ringAt + device.maxDelayMs(0);
-  }
-
+  /** A quorum device that decides between two nodes is the only judge. A race beside it could prefer the other node. */
   private get mayRace(): boolean {
     const { nodes, twoNodeDelayMs } = this.dependencies.configuration();
-    return nodes.length === 2 && twoNodeDelayMs > 0;
+    const { by, device, verdict } = this.dependencies.rules()?.tieBreaker ?? {};
+    const hasVote = by === 'device' && device !== undefined && device.votesSince < Infinity && device.isForThisRing;
+    return nodes.length === 2 && twoNodeDelayMs > 0 && verdict === undefined && !hasVote;
   }
 
   /** Undefined if the victim cannot be fencing this node. */
   private raceWith(nodeId: number): Race | undefined {
     const { members, state } = this.domain!;
-    const isRival = this.mayRace && !members.includes(nodeId) && this.device?.isForThisRing !== true;
+    const isRival = this.mayRace && !members.includes(nodeId);
     if (isRival && this.contest?.race.isOver !== false)
       this.contest = { nodeId, caseId: state.records.get(nodeId)!.case!.id, race: new Race(this.dependencies, nodeId) };
     return this.contest?.race;

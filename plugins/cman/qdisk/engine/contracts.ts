@@ -1,3 +1,5 @@
+import type { Choice } from '../../model/device.js';
+
 /** The shared disk. If its I/O hangs, the promises stay pending. */
 export interface SharedDisk {
   readonly sectorBytes: number;
@@ -11,7 +13,7 @@ export interface ClusterManager {
   registerQuorumDevice(name: string, votes: number): Promise<void>;
   updateQuorumDevice(name: string, votes: number): Promise<void>;
   /** Reports whether the device's votes count. True holds for a limited time; false takes effect at once. */
-  pollQuorumDevice(available: boolean): Promise<void>;
+  pollQuorumDevice(available: boolean, choice: Choice): Promise<void>;
   unregisterQuorumDevice(): Promise<void>;
   killNode(nodeId: number): Promise<void>;
   leave(options: { isForced: boolean }): Promise<void>;
@@ -28,6 +30,8 @@ export type DiskOperation = (typeof DiskOperation)[keyof typeof DiskOperation];
 export interface Score {
   readonly score: number;
   readonly max: number;
+  /** The part of `score` whose heuristics have failed in their last run, but not yet `tko` times. */
+  readonly doubtful?: number;
 }
 
 /** The settings that the engine uses. */

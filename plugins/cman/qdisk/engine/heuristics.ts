@@ -17,7 +17,13 @@ export class Heuristics {
   get score(): Score {
     if (this.heuristics.length === 0) return { score: 1, max: 1 };
     const sum = (list: readonly Heuristic[]): number => list.reduce((all, { settings }) => all + settings.score, 0);
-    return { score: sum(this.heuristics.filter(({ isGood }) => isGood)), max: sum(this.heuristics) };
+    const good = this.heuristics.filter(({ isGood }) => isGood);
+    return { score: sum(good), max: sum(this.heuristics), doubtful: sum(good.filter(({ misses }) => misses > 0)) };
+  }
+
+  /** The programs of the heuristics that have failed. */
+  get failing(): string[] {
+    return this.heuristics.filter(({ isGood }) => isGood === false).map(({ settings }) => settings.program);
   }
 
   start(): void {
@@ -31,8 +37,9 @@ export class Heuristics {
 
 /** One heuristic. Its runs never overlap, however long they take. */
 class Heuristic {
-  isGood = false;
-  private misses = 0;
+  /** Undefined until it has passed or failed. */
+  isGood: boolean | undefined;
+  misses = 0;
   private isLate = false;
   private isStopped = false;
   private began = 0;

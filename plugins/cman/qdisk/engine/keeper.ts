@@ -17,6 +17,8 @@ import { Wait } from './wait.js';
 
 /** The weight of a write in the moving average of their latency. */
 const SAMPLE_WEIGHT = 1 / 8;
+/** A poll that is this late may mean that the disk hangs. */
+const OVERDUE_CYCLES = 1.5;
 
 export interface KeeperBindings {
   readonly node: number;
@@ -177,7 +179,7 @@ export class Keeper {
   }
 
   /** Losing the votes is reported at once; gaining them only after this node's block is written, where others can see it. */
-  private async act({ vote, evict, restart, problem }: Turn, started: number): Promise<void> {
+  private async act({ vote, judge, evict, restart, problem }: Turn, started: number): Promise<void> {
     const { rules } = this;
     const { state } = this.member;
     if (vote === 'no') this.poll(false);
@@ -192,7 +194,7 @@ export class Keeper {
     const isFor = vote === 'yes' || (vote === 'renew' && this.counts);
     if (!isFor || !wasGood || this.isLeaving) return;
     if (!rules.masterWins || state === DiskState.MASTER) this.setVotes(rules.votes);
-    this.poll(true);
+    this.poll(true, judge);
   }
 
   private async evict(node: number): Promise<void> {
@@ -250,12 +252,12 @@ export class Keeper {
     if (rules.ioTimeout) this.restart(reason);
   }
 
-  private poll(available: boolean): void {
+  private poll(available: boolean, master = 0): void {
     if (!this.isRegistered) return;
     const { cman, log } = this.given;
     if (available !== this.counts) log.log('notice', `the disk's votes ${available ? 'count' : 'do not count'} here`);
     this.counts = available;
-    this.ask(cman.pollQuorumDevice(available));
+    this.ask(cman.pollQuorumDevice(available, { master, validMs: OVERDUE_CYCLES * this.rules.intervalMs }));
   }
 
   private setVotes(votes: number): void {

@@ -20,6 +20,8 @@ export type Vote = 'yes' | 'no' | 'renew' | 'keep';
 /** The outcome of a cycle. */
 export interface Turn {
   readonly vote: Vote;
+  /** The master, unless it or this node shows the first sign of a failure. Only then may this node's side fence the other. */
+  readonly judge?: number | undefined;
   /** Nodes to which an eviction notice must be written. */
   readonly evict: readonly number[];
   /** The reason to reboot at once. */
@@ -153,8 +155,10 @@ export class Member {
     if (this.upgradeWait > 0) this.upgradeWait--;
     this.admitted = this.state === DiskState.MASTER ? this.visible.filter((node) => input.members.includes(node)) : [];
     const vote = this.vote(wasMaster, input.members);
+    const isSure = score.score - (score.doubtful ?? 0) >= neededScore(this.rules, score);
     return {
       vote: vote !== 'no' && !isWhole ? 'keep' : vote,
+      judge: vote === 'yes' && isSure && !this.masterPeer?.misses ? this.master : undefined,
       evict: this.peers
         .filter(({ isOverdue, isUndead }) => isUndead || (isOverdue && wasMaster))
         .map(({ node }) => node),
