@@ -2,6 +2,8 @@
 export interface ProcessCommand {
   /** A path, or a name that is looked up in the daemon's PATH. */
   readonly program: string;
+  /** @internal `program` is a command of the daemon's own package. It runs with the daemon's Node.js, in its working directory. */
+  readonly isOwn?: boolean;
   readonly arguments?: readonly string[];
   /** Variables besides the daemon's own, and `CHORALE_SOCKET`, by which client libraries find this node. */
   readonly environment?: Readonly<Record<string, string>>;

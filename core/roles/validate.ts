@@ -9,6 +9,7 @@ import { hasPasswords } from '../base/passwords.js';
 import { decodeConfig } from '../platform/text/decode.js';
 import { printable } from '../base/printable.js';
 import { DUTIES } from '../daemon/config/cluster-conf/duties.js';
+import { runtimeEntries } from '../daemon/config/entries.js';
 import { thisHost } from '../daemon/config/host.js';
 import type { ClusterConfig } from '../daemon/config/model.js';
 import { isLocalAddress } from '../daemon/config/node-addresses.js';
@@ -124,7 +125,7 @@ async function checkPlugins(
 ): Promise<{ faults: Fault[]; reportsOverlap: boolean }> {
   const { config } = candidate;
   const files = new CandidateFiles(candidate);
-  const values = new Map(config.entries.map(({ path, value }) => [path, value]));
+  const values = new Map([...config.entries, ...runtimeEntries(config)].map(({ path, value }) => [path, value]));
   const keys = (prefix: string): string[] => [...values.keys()].filter((key) => key.startsWith(prefix));
   const faults: Fault[] = [];
   let reportsOverlap = false;

@@ -7,6 +7,7 @@ export { listsService } from '../base/configuration.js';
 export { BELOW_WRAP, counterStart, nextNumber } from '../base/counters.js';
 export type { FabricPort } from '../base/fencing.js';
 export { KNOWN_GROUPS } from '../base/known-groups.js';
+export { SEVERITIES as LOG_SEVERITIES } from '../base/logger.js';
 export type { ProgramState } from '../base/processes.js';
 export {
   basisOf,
@@ -49,6 +50,7 @@ export type { Failure, FaultRecord } from './supervision/faults.js';
 export { History } from './supervision/history.js';
 export { deadLinkOf, floatingAddressOf, readLinks } from './supervision/links.js';
 export type { FloatingAddress } from './supervision/links.js';
+export { OutputLines } from './supervision/output-lines.js';
 export { doubtOf } from './supervision/program-doubt.js';
 export type { ProgramDoubt } from './supervision/program-doubt.js';
 export { RETRY_MEMORY_MS, StopFailureFencing, retryPauseMs } from './supervision/recovery.js';

@@ -13,6 +13,7 @@ import {
   type MessageReceiver,
   type NodeControl,
   type PluginContext,
+  type Processes,
   type QuorumRules,
   type QuorumSeat,
   type RequestHandler,
@@ -43,6 +44,9 @@ import {
   textAt,
 } from './model/messages.js';
 import { ConfigurationUpdates, type Candidate, type UpdateDependencies } from './model/update.js';
+import type { DiskStatus } from './qdisk/monitoring.js';
+import { DISK_PORT } from './qdisk/program-output.js';
+import { DiskSupervisor } from './qdisk/supervisor.js';
 import { RingLink } from './ring-link.js';
 import { Barriers } from './server/barriers.js';
 import { Commands } from './server/commands.js';
@@ -67,6 +71,7 @@ interface CmanUses {
   readonly seat: QuorumSeat;
   readonly sockets: Sockets;
   readonly clusterConf: ClusterConf;
+  readonly processes: () => Processes | undefined;
 }
 
 /** cman: membership and quorum, and the libcman interface to both for the Red Hat cluster suite's programs. */
@@ -90,6 +95,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   private readonly shutdown: Shutdown;
   private readonly commands: Commands;
   private readonly updates: ConfigurationUpdates;
+  private readonly supervisor: DiskSupervisor;
   private readonly programs = new Set<Program>();
   private readonly clients = new Map<Client, Program>();
   private readonly portHolders = new Set<() => boolean>();
@@ -149,7 +155,18 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       retryMs: () => this.configuration.reloadRetryMs,
       caughtUp: () => this.introduceAgain(() => this.membership.configurationFailed(false)),
     });
+    this.supervisor = new DiskSupervisor({
+      nodeId,
+      clock,
+      log,
+      store: context.store,
+      processes: uses.processes,
+      isConfigured: () => this.configuration.diskVotes !== undefined,
+      isTaken: () =>
+        this.ports.bound.has(DISK_PORT) || [...this.programs].some((one) => one === this.membership.device?.keeper),
+    });
     this.commands = new Commands({
+      disk: this.supervisor,
       clock,
       log: context.log,
       membership: this.membership,
@@ -192,11 +209,38 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     return hasDisk && !shutdown.lowersQuorum && !shutdown.hasLeft && needsDeviceVotes(departure, membership);
   }
 
+  /** Undefined on a node without a quorum disk. */
+  get disk(): DiskStatus | undefined {
+    const { device, nodes } = this.membership;
+    const { nodeId, clock, machine } = this.context;
+    const { use, failure, lastReset, standsBack, startedAt } = this.supervisor;
+    if (this.configuration.diskVotes === undefined && !this.ports.bound.has(DISK_PORT)) return undefined;
+    const hasVoted = device !== undefined && device.votedAt >= startedAt;
+    return {
+      nodeId,
+      use,
+      lastReset,
+      standsBack,
+      failure: standsBack ? undefined : failure,
+      nowMs: Number(machine.epochNs() / 1_000_000n),
+      votes: device?.isUp === true ? device.votes : undefined,
+      isStarting: !hasVoted && clock.now() < startedAt + this.diskChangeMs,
+      nameOf: (id) => nodes.get(id)?.name ?? `node ${id}`,
+    };
+  }
+
+  get stopTimeoutMs(): number {
+    return this.supervisor.use?.mustHandOver === true ? this.diskChangeMs : 0;
+  }
+
+  /** The node keeps the disk's votes to its end, unless the others can get theirs only from a new master. */
   finishStop(done: () => void): void {
-    this.shutdown.finish(done);
+    if (this.supervisor.use?.mustHandOver === true) this.supervisor.stop(() => this.shutdown.finish(done));
+    else this.shutdown.finish(done);
   }
 
   stop(): void {
+    this.supervisor.stop();
     this.control.takeReloads(undefined);
     this.updates.end();
     this.shutdown.close();
@@ -217,6 +261,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       return;
     }
     this.hasRing = true;
+    this.supervisor.start();
     const packet = confchgPacket(members, this.left, joined);
     for (const program of this.programs) if (program.followsRing) program.write(packet);
   }
@@ -262,6 +307,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       true,
       (bytes) => client.event([responseMessage(0, bytes)]),
       `uid ${client.uid}, pid ${client.pid}`,
+      client.pid,
     );
     this.clients.set(client, program);
     this.programs.add(program);
@@ -317,6 +363,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     this.barriers.gone(program);
     this.shutdown.gone(program);
     this.membership.device?.gone(program);
+    this.supervisor.programGone();
   }
 
   private notify(packet: Uint8Array): void {
@@ -431,6 +478,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
           next.use((problem) => {
             if (problem === undefined) {
               this.count(configuration);
+              this.supervisor.update();
               this.notify(eventPacket(Reason.CONFIG_UPDATE, configuration.version));
             }
             used(problem);
@@ -444,6 +492,11 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     const isNew = commonPartOf(next) !== commonPartOf(this.configuration);
     this.configuration = next;
     if (isNew) this.membership.reconfigure(next);
+  }
+
+  /** A limit for the start or the handover of the quorum disk, whose settings fit an election into one token timeout. */
+  private get diskChangeMs(): number {
+    return 3 * this.tokenMs;
   }
 
   private get tokenMs(): number {

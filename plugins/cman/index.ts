@@ -4,11 +4,12 @@
  *
  * @packageDocumentation
  */
-import { definePlugin, engineModule, moduleFile, tokens, type ConfigurationView } from 'chorale/sdk/engine';
+import { definePlugin, engineModule, moduleFile, optional, tokens, type ConfigurationView } from 'chorale/sdk/engine';
 import { CLUSTER_PORTS, DEVICE_VOTES, QUORUM_PROVIDER } from 'chorale/sdk/internal';
 import { CmanClient } from './client.js';
 import { CmanEngine, SERVICE } from './engine.js';
 import { documentOf } from './model/document-of.js';
+import { monitoring } from './qdisk/monitoring.js';
 
 export * from './client.js';
 
@@ -33,11 +34,14 @@ export default definePlugin({
       seat: tokens.QuorumSeat,
       sockets: tokens.Sockets,
       clusterConf: tokens.ClusterConf,
+      processes: optional(tokens.Processes),
     },
     provides: [QUORUM_PROVIDER, DEVICE_VOTES, CLUSTER_PORTS],
     create: (context, uses) => new CmanEngine(context, uses),
   }),
   client: (connection) => new CmanClient(connection),
+  hostCheck: moduleFile('./qdisk/cli/host-check.js', import.meta.url),
+  monitoring,
   commands: {
     cman: moduleFile('./cli/index.js', import.meta.url),
     qdisk: moduleFile('./qdisk/cli/index.js', import.meta.url),

@@ -60,7 +60,7 @@ export const MEMBERSHIP = defineConditions({
   'quorum-device-down': {
     severity: 'warning',
     text: 'the quorum device {device} is not alive: see corosync-qdevice on this node',
-    notes: 'Restart it, and check `corosync-qdevice-tool -s` and corosync-qnetd, or the quorum disk.',
+    notes: 'Restart it, and check `corosync-qdevice-tool -s` and corosync-qnetd.',
   },
   'quorum-device-not-voting': {
     severity: 'warning',

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import type {
   BackgroundProgram,
   ProcessCommand,
@@ -10,6 +11,7 @@ import type {
 import type { CapabilityUser } from '../../host/contract/capabilities.js';
 import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
+import { packageFolder } from '../../platform/package-folder.js';
 import type { ProcessHelper } from '../process-helper/helper.js';
 import type { EndEvent } from '../process-helper/messages.js';
 import { signalGroup } from '../process-helper/signals.js';
@@ -61,7 +63,7 @@ export class LocalProcesses implements Processes {
       command.outlives && !command.holdsInput && !command.abortOnStop ? {} : { mark: this.markOf(command.name) };
     const guarded = command.guards === undefined ? {} : { guarded: this.markOf(command.guards) };
     const masked = command.secrets?.length ? new MaskedOutput(command.secrets) : undefined;
-    const id = this.helper.ask({ kind: 'start', command, ...mark, ...guarded }, (event) => {
+    const id = this.helper.ask({ kind: 'start', command: resolved(command), ...mark, ...guarded }, (event) => {
       if (masked !== undefined && event.kind === 'output') return masked.add(event.bytes);
       if (masked !== undefined && event.kind === 'ended' && !hasEnded)
         port.emit({ kind: 'output', bytes: masked.bytes });
@@ -199,6 +201,13 @@ export class LocalProcesses implements Processes {
   private markOf(name = ''): string {
     return `${this.engineMark}${name}/`;
   }
+}
+
+function resolved(command: ProcessCommand): ProcessCommand {
+  if (command.isOwn !== true) return command;
+  const entry = join(packageFolder(), `dist/core/cli/${command.program}.js`);
+  const words = [entry, ...(command.arguments ?? [])];
+  return { ...command, program: process.execPath, arguments: words, directory: process.cwd() };
 }
 
 /** Passes the events of `Processes.end` to its callbacks. */

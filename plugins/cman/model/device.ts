@@ -29,6 +29,8 @@ export class QuorumDevice implements DeviceVote {
   /** The program that has registered it. */
   keeper: object | undefined;
   votesSince = Infinity;
+  /** The time of the last poll that gave the votes. */
+  votedAt = -Infinity;
   private polledAt = -Infinity;
   private choice: Choice | undefined;
   private ringAt: number;
@@ -83,6 +85,7 @@ export class QuorumDevice implements DeviceVote {
     // After a pause of the daemon, the poll may be read before the timer has expired.
     if (isAvailable && (!this.isUp || now > this.polledAt + holdsMs)) this.votesSince = now;
     this.polledAt = now;
+    if (isAvailable) this.votedAt = now;
     this.staleMs = Math.max(MIN_STALE_MS, holdsMs);
     if (isAvailable) this.silence.start(holdsMs);
     else this.silence.stop();

@@ -6,10 +6,8 @@ import { Heuristics, type RunProgram } from './engine/heuristics.js';
 import { Keeper, KeeperError, type Ending } from './engine/keeper.js';
 import type { Report } from './engine/report.js';
 import { MAX_NODES } from './layout.js';
+import { DISK_PORT, type DiskUse } from './program-output.js';
 import type { Settings } from './settings.js';
-
-/** The cman port on which nodes report hung disk I/O to each other. */
-const HUNG_PORT = 178;
 
 export interface ProgramBindings {
   readonly clock: Clock;
@@ -20,11 +18,14 @@ export interface ProgramBindings {
   readonly device: Device;
   readonly programs: { readonly run: RunProgram };
   readonly status: { write(report: Report): void };
-  readonly restart: (reason: string) => void;
+  /** Reboots the machine. If it returns a promise, that settles only when the reboot has failed. */
+  readonly restart: (reason: string) => unknown;
   /** Reads the current settings. */
   readonly readAgain: () => Promise<Settings>;
   /** Calls back when the operator requests a reload. */
   readonly onReload: (reload: () => void) => void;
+  /** @internal The daemon has started the program. It follows its state, and ends it after the node's handover. */
+  readonly supervisor?: { changed(use: DiskUse): void } | undefined;
 }
 
 /**
@@ -32,7 +33,7 @@ export interface ProgramBindings {
  * If a required reboot fails, the node leaves the cluster instead.
  */
 export async function useQuorumDisk(settings: Settings, given: ProgramBindings, stop: AbortSignal): Promise<Ending> {
-  const { clock, now, log, cman, restart, programs, status } = given;
+  const { clock, now, log, cman, programs, status, supervisor } = given;
   const disk = await openDisk(given.device);
   const { id: node } = await cman.node(0);
   if (node > MAX_NODES) {
@@ -40,22 +41,32 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
   }
   const unixTime = (): number => Math.floor(now() / 1000);
   const heuristics = new Heuristics(settings.heuristics, clock, programs.run, log);
-  const keeper = new Keeper({
+  let restarting: unknown;
+  const keeper: Keeper = new Keeper({
     node,
     rules: settings.rules,
     clock,
     disk,
     cman,
-    restart,
+    restart: (reason) => {
+      const failing = heuristics.failing.map((program) => `; heuristic "${program}" fails`);
+      restarting = given.restart(reason + failing.join(''));
+    },
     log,
     unixTime,
     score: () => heuristics.score,
     incarnation: (BigInt(unixTime()) << 32n) | BigInt(randomInt(2 ** 32)),
     report: (report) => status.write(report),
+    changed: () => supervisor?.changed({ ...keeper.use, failing: heuristics.failing }),
   });
   const reload = (): void => {
     given.readAgain().then(
-      ({ rules }) => keeper.follow(rules),
+      (next) => {
+        keeper.follow(next.rules);
+        if (fixedPartOf(next) === fixedPartOf(settings)) return;
+        const program = supervisor ? 'the daemon' : 'this program';
+        log.log('warning', `the changed device, timing, heuristics or scheduling apply after a restart of ${program}`);
+      },
       (error: unknown) => log.log('error', `the settings stay as they are: ${String(error)}`),
     );
   };
@@ -63,16 +74,19 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
   const leaving = new AbortController();
   await cman.listen((event) => {
     if (event.kind === 'data' && event.nodeId !== node) keeper.member.giveTime(event.nodeId);
-    if (event.kind === 'shutdown') leaving.abort();
+    // Another program may refuse the shutdown, and the handover of the node's work may need the votes.
+    if (event.kind === 'shutdown' && supervisor) cman.replyToShutdown(true);
+    else if (event.kind === 'shutdown') leaving.abort();
     if (event.kind === 'configuration') reload();
   });
-  await cman.bind(HUNG_PORT);
+  await cman.bind(DISK_PORT);
   heuristics.start();
   try {
     const ending = await keeper.run(AbortSignal.any([stop, leaving.signal]));
     const agree = (): void => cman.replyToShutdown(true);
     if (leaving.signal.aborted) agree();
     else leaving.signal.addEventListener('abort', agree);
+    await restarting;
     if (ending === 'restarted') await leaveWith(cman);
     return ending;
   } finally {
@@ -80,8 +94,14 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
   }
 }
 
+/** The settings that `Keeper.follow` does not apply, as a comparable string. */
+function fixedPartOf({ rules, warnings: _, ...rest }: Settings): string {
+  const { intervalMs, tko, tkoUp, upgradeWait, masterWait, minScore, name } = rules;
+  return JSON.stringify([rest, intervalMs, tko, tkoUp, upgradeWait, masterWait, minScore, name]);
+}
+
 /** The daemon may exit before it replies, in which case the node has left too. */
-async function leaveWith(cman: CmanClient): Promise<void> {
+export async function leaveWith(cman: CmanClient): Promise<void> {
   try {
     await cman.leave({ isForced: true });
   } catch (error) {

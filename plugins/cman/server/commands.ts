@@ -32,6 +32,8 @@ import { encodeFenceStatus, encodeReconfigure, KillReason, Notice, Parameter } f
 import type { CmanNode } from '../model/node-table.js';
 import type { Count } from '../model/quorum.js';
 import type { ConfigurationUpdates } from '../model/update.js';
+import { DISK_PORT } from '../qdisk/program-output.js';
+import type { DiskSupervisor } from '../qdisk/supervisor.js';
 import type { RingLink } from '../ring-link.js';
 import type { Barriers } from './barriers.js';
 import type { Ports } from './ports.js';
@@ -53,6 +55,7 @@ export interface CommandDependencies {
   readonly barriers: Barriers;
   readonly shutdown: Shutdown;
   readonly programs: ReadonlySet<Program>;
+  readonly disk: Pick<DiskSupervisor, 'pid' | 'giveWay'>;
   configuration(): CmanConfiguration;
   /** The node has been on a ring. */
   hasRing(): boolean;
@@ -235,6 +238,7 @@ export class Commands {
       case Command.SHUTDOWN_REPLY:
         return void shutdown.answered(program, argument !== 0);
       case Command.BIND:
+        if (body.u32(0) === DISK_PORT && this.givesWayTo(program)) return undefined;
         ports.bind(program, body.u32(0));
         return 0;
       case Command.DATA:
@@ -269,6 +273,26 @@ export class Commands {
     if (bitmap !== undefined) return hasBit(bitmap, port);
     link.send(Uint8Array.of(Notice.PORT_ENQUIRY), node.id);
     throw new Refusal('EBUSY');
+  }
+
+  /**
+   * A site's qdiskd, or its own `chorale qdisk run`, starts after the daemon's instance. That one ends, and the caller then gets the
+   * port. The votes are missing meanwhile, so the daemon keeps a disk that its quorum needs.
+   */
+  private givesWayTo(program: Program): boolean {
+    const { disk, ports, membership, programs } = this.dependencies;
+    const { device, isQuorate, totalVotes, quorum } = membership;
+    const holder = ports.bound.get(DISK_PORT);
+    if (holder?.pid === undefined || holder.pid !== disk.pid || holder === program) return false;
+    // Only root and its group can open libcman's socket.
+    const isTrusted = program.mayListen && (program.pid === undefined || program.mayCommand);
+    if (!isTrusted || (isQuorate && device?.isUp === true && totalVotes - device.votes < quorum)) return false;
+    disk.giveWay(() => {
+      ports.release(holder);
+      if (programs.has(program))
+        this.do(program, { command: Command.BIND, flags: 0, body: numbers(DISK_PORT), isKnown: true });
+    });
+    return true;
   }
 
   private get device(): QuorumDevice {

@@ -17,5 +17,7 @@ export class Program {
     readonly write: (packet: Uint8Array) => void,
     /** For the log of administrative calls. */
     readonly caller = 'the daemon',
+    /** Known only for a Chorale connection. */
+    readonly pid?: number,
   ) {}
 }

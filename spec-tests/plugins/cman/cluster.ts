@@ -6,7 +6,12 @@ import {
   type ReloadOrder,
   type ServiceEngine,
 } from 'chorale/sdk';
-import type { SimulatedCluster, SimulatedClusterOptions, SimulatedConnection } from 'chorale/testing';
+import {
+  SimulatedProcesses,
+  type SimulatedCluster,
+  type SimulatedClusterOptions,
+  type SimulatedConnection,
+} from 'chorale/testing';
 import { quorumPlugin, type QuorumEngine } from '../../../core/services/quorum/index.js';
 import cman, { CmanClient, CmanError } from '../../../plugins/cman/index.js';
 import { packet, PacketReader, type Packet } from '../../../plugins/cman/libcman/packet.js';
@@ -99,6 +104,9 @@ export class CmanCluster {
   readonly daemons = new Map<number, StubDaemon>();
   readonly simulated: SimulatedCluster;
   readonly warnings: string[] = [];
+  readonly log: string[] = [];
+  /** By node: the programs that it has started. */
+  readonly processes = new Map<number, SimulatedProcesses>();
 
   /** `keys`: of cmap; missing ones name the cluster `alpha`, with one vote for each node. */
   constructor(
@@ -115,12 +123,16 @@ export class CmanCluster {
     );
     for (const id of nodes) {
       const all = { 'totem.cluster_name': 'alpha', 'totem.config_version': 1, ...configured, ...keys };
+      this.processes.set(id, new SimulatedProcesses());
       this.daemons.set(id, new StubDaemon(id, all, () => this.simulated.node(id).host.prepareStop()));
     }
     this.simulated = new MinimalCluster({
       ...options,
       nodes,
-      log: (line) => void (line.includes('warning') && this.warnings.push(line)),
+      log: (line) => {
+        this.log.push(line);
+        if (line.includes('warning')) this.warnings.push(line);
+      },
       plugins: (id) => [
         this.daemons.get(id)!.control,
         quorumPlugin(true),
@@ -129,7 +141,8 @@ export class CmanCluster {
       ],
       capabilities: (id) => {
         const { sockets, machine } = machineOf(this.simulated, id).capabilities();
-        return { sockets: sockets!, machine: machine!, configuration: () => this.daemons.get(id)!.configuration };
+        const configuration = (): ConfigurationView => this.daemons.get(id)!.configuration;
+        return { sockets: sockets!, machine: machine!, processes: this.processes.get(id)!.capability, configuration };
       },
     });
   }

@@ -18,7 +18,14 @@ const CONSENSUS_MS = 2000;
 const HEURISTIC = { program: 'ping', interval: '1', tko: '20' };
 
 /** The second fault. `master`: only that node has it. */
-const FAULTS = ['none', 'master hangs', 'all hang', 'master pauses', 'master fails its heuristic', 'master dies'] as const;
+const FAULTS = [
+  'none',
+  'master hangs',
+  'all hang',
+  'master pauses',
+  'master fails its heuristic',
+  'master dies',
+] as const;
 
 /** The nodes that the split cuts off, of so many, with a disk of so many votes. */
 const LAYOUTS = [
@@ -90,7 +97,7 @@ class DiskSplitRun extends ClusterRun {
     const sides = [[...layout.side], nodeIds.slice(layout.side.length)];
     const [mastersSide, otherSide] = sides[0]!.includes(master) ? sides : sides.reverse();
     const splitAt = cluster.now;
-    this.part(layout.side);
+    this.part([...layout.side]);
     // The ring changes after 12 s. A fault in the last cycle before a fencing cannot be known in time.
     await cluster.run(random.below(9500));
     this.strike();
@@ -102,7 +109,8 @@ class DiskSplitRun extends ClusterRun {
     }
     const survivorOf = (own: readonly number[], other: readonly number[]): number | undefined =>
       own.find((node) => world.up.has(node) && other.every((one) => world.engine(node).stateOf(one) === 'fenced'));
-    const isOver = (): boolean => (survivorOf(mastersSide!, otherSide!) ?? survivorOf(otherSide!, mastersSide!)) !== undefined;
+    const isOver = (): boolean =>
+      (survivorOf(mastersSide!, otherSide!) ?? survivorOf(otherSide!, mastersSide!)) !== undefined;
     const limit = cluster.now + 60_000;
     await world.until(() => isOver() || cluster.now > limit, 'the fencing of one side', 70_000);
     await cluster.run(fault === 'none' ? 5000 : 30_000);
@@ -160,7 +168,10 @@ class DiskSplitRun extends ClusterRun {
       read: (at, length) => access(() => disk.read(at, length)),
       write: (at, bytes) => access(() => disk.write(at, bytes)),
     };
-    const log: Logger = { enabled: () => true, log: (_, text) => void world.log.push(`${cluster.now} ${node} ${text}`) };
+    const log: Logger = {
+      enabled: () => true,
+      log: (_, text) => void world.log.push(`${cluster.now} ${node} ${text}`),
+    };
     const settings = readSettings(
       { quorumd: { label: 'shop', votes: `${layout.votes}`, allow_kill: '0' }, heuristics: [HEURISTIC] },
       { tokenMs: TOKEN_MS, nodeVotes: this.nodeIds.map(() => 1) },

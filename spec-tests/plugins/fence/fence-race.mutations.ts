@@ -1,14 +1,14 @@
 import type { Mutation } from '../../support/mutations/mutation.js';
-import { runFenceRace } from './fence-race-run.js';
+import { runDiskSplit } from './disk-split-run.js';
 
 export const mutations: readonly Mutation[] = [
   {
-    breaks: "a side without a majority waits for the quorum disk's vote",
-    scenario: runFenceRace,
-    property: 'fence: exactly one side',
-    seed: 42,
+    breaks: "a side that needs the quorum disk's votes waits for its verdict",
+    scenario: runDiskSplit,
+    property: 'fence: only the side that the quorum disk chooses',
+    seed: 72,
     file: 'plugins/fence/power/executor.ts',
-    find: 'surplus <= 0 &&',
-    replace: 'surplus <= -Infinity &&',
+    find: "?.verdict === 'pending'",
+    replace: '?.verdict === undefined && false',
   },
 ];

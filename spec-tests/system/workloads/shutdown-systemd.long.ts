@@ -42,7 +42,7 @@ for (const manager of [AMF, RESOURCE_MANAGER])
         const timeOf = async (unit: string): Promise<number> =>
           parseFloat(await exec(1, `journalctl -o short-unix UNIT=${unit}.service | grep Stopped | tail -n 1`));
         for (const unit of ['store', 'postgresql'])
-          expect(await timeOf(unit)).to.be.below(await timeOf(manager.device));
+          expect(await timeOf(unit)).to.be.below(await timeOf(manager.deviceUnit));
         await cluster.onAll('systemctl start choraled');
       }));
 

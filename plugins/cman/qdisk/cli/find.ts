@@ -8,6 +8,13 @@ export interface FoundDisk extends DiskLabel {
   readonly blocks: readonly (NodeBlock | Damage)[];
 }
 
+/** The search is inconclusive. */
+export class NotPermitted extends CommandError {
+  constructor(paths: readonly string[]) {
+    super(CommandExit.FAILED, `no quorum disk is found, but this user may not read ${paths.join(', ')}: run as root`);
+  }
+}
+
 /** The quorum disk on a device, or why there is none. */
 export async function probeDevice(path: string): Promise<FoundDisk | string> {
   try {
@@ -29,8 +36,7 @@ export async function findDisks(devices: readonly string[] = blockDevices()): Pr
     else if (found.startsWith('EACCES')) closed.push(path);
   }
   if (disks.length > 0 || closed.length === 0) return disks;
-  const text = `no quorum disk is found, but this user may not read ${closed.join(', ')}: run as root`;
-  throw new CommandError(CommandExit.FAILED, text);
+  throw new NotPermitted(closed);
 }
 
 /** The path of the configured quorum disk. */
@@ -43,7 +49,7 @@ export async function deviceWith(
   if (paths.length === 1) return paths[0]!;
   const text =
     paths.length === 0
-      ? `no block device has a quorum disk "${label}": "chorale qdisk list" shows those there are, and --device names a plain file`
-      : `several devices have a quorum disk "${label}" (${paths.join(', ')}): name one with --device, without a label`;
+      ? `no block device has a quorum disk "${label}": "chorale qdisk list" shows those there are, and "device" in place of the label names a plain file`
+      : `several devices have a quorum disk "${label}" (${paths.join(', ')}): name one as "device", without a label`;
   throw new CommandError(CommandExit.FAILED, text);
 }

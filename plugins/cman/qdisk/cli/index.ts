@@ -1,9 +1,16 @@
-import { InvalidArgumentError, withExamples, withJson, type CommandFamily, type JsonOption } from 'chorale/sdk/cli';
+import {
+  InvalidArgumentError,
+  Option,
+  withExamples,
+  withJson,
+  type CommandFamily,
+  type JsonOption,
+} from 'chorale/sdk/cli';
 import { listDisks } from './list.js';
 import { MOST_LABEL_BYTES } from '../index.js';
 import { makeQuorumDisk, type MakeOptions } from './make.js';
-import { runQuorumDisk } from './run.js';
-import { settingOptions, type SettingOptions } from './settings.js';
+import { runQuorumDisk, type RunOptions } from './run.js';
+import { settingOptions } from './settings.js';
 
 /** The equivalent of mkqdisk and qdiskd. */
 const qdiskFamily: CommandFamily = (program, { io, daemon, finish }) => {
@@ -15,10 +22,7 @@ const qdiskFamily: CommandFamily = (program, { io, daemon, finish }) => {
         'that run qdiskd.',
     );
   withExamples(qdisk, [
-    [
-      'Share a disk, made once, on every node:',
-      ['chorale qdisk make /dev/sdb1 shop', 'chorale qdisk run --label shop'],
-    ],
+    ['Make the disk for <quorumd label="shop"/>, on one node:', ['chorale qdisk make /dev/sdb1 shop']],
     ['Find the master:', ['chorale qdisk list --json | jq -r \'.[].nodes[] | select(.state == "master") | .nodeId\'']],
   ]);
   withJson(
@@ -47,10 +51,11 @@ const qdiskFamily: CommandFamily = (program, { io, daemon, finish }) => {
     .description(
       "Updates this node's block on the quorum disk, runs its heuristics, and reports to cman whether the disk's votes count here. The " +
         'settings are those of the element "quorumd" of cluster.conf; options override them. A node that the others evict restarts its ' +
-        'machine at once.',
+        'machine at once. The daemon runs this command itself if cluster.conf has that element, and gives way to one that you start.',
     );
   for (const option of settingOptions()) run.addOption(option);
-  run.action((options: SettingOptions) => runQuorumDisk(options, daemon(), io));
+  run.addOption(new Option('--supervised').hideHelp());
+  run.action((options: RunOptions) => runQuorumDisk(options, daemon(), io));
 };
 
 export default qdiskFamily;

@@ -16,18 +16,37 @@ import {
 } from 'chorale/sdk/cli';
 import type { Logger } from 'chorale/sdk/engine';
 import { CsError, CsErrorCode, type ConnectOptions } from 'chorale/sdk/library';
-import { CmanClient } from '../../index.js';
+import { CmanClient, CmanError } from '../../index.js';
 import { KeeperError, statusText, useQuorumDisk, type Report, type Settings } from '../index.js';
+import { DISK_PORT, LineKind } from '../program-output.js';
+import { leaveWith } from '../program.js';
 import { deviceWith } from './find.js';
 import { HeuristicPrograms } from './heuristic-programs.js';
 import { readSettingsOf, type SettingOptions } from './settings.js';
+import { recordReset, statePrinter } from './supervised.js';
 
 const RETRY_MS = 500;
 /** The time to wait for a hung disk on exit. */
 const END_MS = 1000;
 
+/** `supervised`: the daemon has started the program, and reads its output. */
+export type RunOptions = SettingOptions & { readonly supervised?: true };
+
 /** `chorale qdisk run`. */
-export async function runQuorumDisk(options: SettingOptions, choice: DaemonChoice, io: CommandIo): Promise<void> {
+export async function runQuorumDisk(options: RunOptions, choice: DaemonChoice, io: CommandIo): Promise<void> {
+  if (options.supervised === undefined) return run(options, choice, io);
+  // The reader ends with the daemon, and an evicted node must still be reset after that.
+  process.stderr.on('error', () => undefined);
+  try {
+    await run(options, choice, io);
+  } catch (error) {
+    io.err(`${LineKind.FAILURE}: ${messageOf(error)}`);
+    process.exitCode = CommandExit.FAILED;
+  }
+}
+
+async function run(options: RunOptions, choice: DaemonChoice, io: CommandIo): Promise<void> {
+  const { supervised } = options;
   const log: Logger = { enabled: () => true, log: (severity, text) => io.err(`${severity}: ${text}`) };
   const native = processControl();
   const stop = io.untilInterrupted();
@@ -37,19 +56,25 @@ export async function runQuorumDisk(options: SettingOptions, choice: DaemonChoic
     async (cman) => {
       const readAgain = (): Promise<Settings> => readSettingsOf(options, choice, cman);
       const settings = await readAgain();
-      for (const warning of settings.warnings) log.log('warning', warning);
-      lock(native, `${socketOf(choice).replace(/\.sock$/, '')}-qdisk.pid`);
-      const path = await deviceWith(settings);
-      const device = await SectorDevice.open(path, { write: true });
-      if (!device.isDirect) log.log('warning', `${path} has no direct I/O: nodes on other machines cannot share it`);
-      setRealTime(native, settings, log);
+      const { id: nodeId } = await cman.node(0);
+      const [path, device] = await openDevice(settings, cman);
       const programs = new HeuristicPrograms(native);
-      const status = { write: statusWriter(settings.statusFile, io, log) };
-      const restart = (reason: string): void => restartMachine(reason, log);
-      const onReload = (reload: () => void): void => void process.on('SIGHUP', reload);
-      const bindings = { clock: nodeClock, now: Date.now, log, cman, device, programs, status, restart };
       try {
-        const ending = await useQuorumDisk(settings, { ...bindings, readAgain, onReload }, stop);
+        await claim(cman, native, `${socketOf(choice).replace(/\.sock$/, '')}-qdisk.pid`);
+        for (const warning of settings.warnings) log.log('warning', warning);
+        if (!device.isDirect) log.log('warning', `${path} has no direct I/O: nodes on other machines cannot share it`);
+        setRealTime(native, settings, log);
+        const isDropped = supervised && settings.statusFile === STANDARD_OUTPUT;
+        const status = { write: statusWriter(isDropped ? undefined : settings.statusFile, io, log) };
+        const restart = async (reason: string): Promise<void> => {
+          log.log('emerg', `the machine is restarted: ${reason}`);
+          if (supervised) await recordReset(nodeId, reason);
+          restartMachine(log);
+        };
+        const onReload = (reload: () => void): void => void process.on('SIGHUP', reload);
+        const bindings = { clock: nodeClock, now: Date.now, log, cman, device, programs, status, restart };
+        const supervisor = supervised && { changed: statePrinter(io) };
+        const ending = await useQuorumDisk(settings, { ...bindings, readAgain, onReload, supervisor }, stop);
         if (ending === 'restarted')
           throw new CommandError(
             CommandExit.FAILED,
@@ -63,6 +88,17 @@ export async function runQuorumDisk(options: SettingOptions, choice: DaemonChoic
       }
     },
   );
+}
+
+async function openDevice(settings: Settings, cman: CmanClient): Promise<[path: string, SectorDevice]> {
+  try {
+    const path = await deviceWith(settings);
+    return [path, await SectorDevice.open(path, { write: true })];
+  } catch (error) {
+    if (!settings.rules.stopCman) throw error;
+    await leaveWith(cman);
+    throw new CommandError(CommandExit.FAILED, `${messageOf(error)}. With stop_cman, this node leaves the cluster`);
+  }
 }
 
 /** A daemon that has just started has no ring yet. */
@@ -79,8 +115,17 @@ async function openOnRing(where: ConnectOptions, stop: AbortSignal, log: Logger)
   }
 }
 
-/** Two instances would mistake each other's writes for stale data from the disk. */
-function lock(native: ProcessControl, path: string): void {
+/**
+ * Two instances would mistake each other's writes for stale data from the disk. The port excludes qdiskd too, and makes the daemon end
+ * its own instance. The lock excludes an instance whose daemon has ended.
+ */
+async function claim(cman: CmanClient, native: ProcessControl, path: string): Promise<void> {
+  await cman.bind(DISK_PORT).catch((error: unknown) => {
+    if (!(error instanceof CmanError)) throw error;
+    const text =
+      'this node uses its quorum disk already: another program does, or the daemon, whose quorum needs it now';
+    throw new CommandError(CommandExit.FAILED, text);
+  });
   const { locked, pid } = native.lockPidFile(path);
   if (locked) return;
   throw new CommandError(CommandExit.FAILED, `this node uses its quorum disk already: process ${pid} has ${path}`);
@@ -96,8 +141,7 @@ function setRealTime(native: ProcessControl, { scheduler, priority }: Settings, 
   }
 }
 
-function restartMachine(reason: string, log: Logger): void {
-  log.log('emerg', `the machine is restarted: ${reason}`);
+function restartMachine(log: Logger): void {
   try {
     rebootMachine();
   } catch (error) {

@@ -3,6 +3,7 @@ import { messageOf } from 'chorale/sdk/library';
 import { numbers } from '../../libcman/fields.js';
 import { NodeState } from '../../libcman/protocol.js';
 import { DiskState, idleBlock, readNodeBlock, writeNodeBlock, type NodeBlock } from '../layout-status.js';
+import type { DiskUse } from '../program-output.js';
 import {
   DiskOperation,
   neededScore,
@@ -36,6 +37,8 @@ export interface KeeperBindings {
   readonly log: Logger;
   /** Called after each cycle. */
   readonly report: (report: Report) => void;
+  /** Called when `use` may have changed, also while a cycle hangs. */
+  readonly changed?: () => void;
 }
 
 /** The keeper was stopped, or is rebooting the machine. */
@@ -67,6 +70,9 @@ export class Keeper {
   private running: Promise<void> | undefined;
   private lastTime = 0;
   private badCycles = 0;
+  private problem: string | undefined;
+  private evictions = 0;
+  private lastEvicted: number | undefined;
   /** As last reported to cman. */
   private votes: number;
   private counts = false;
@@ -83,7 +89,17 @@ export class Keeper {
     this.votes = rules.masterWins ? 0 : rules.votes;
     this.wait = new Wait(clock);
     this.lease = clock.timer(() => this.leaseExpired());
-    this.hung = clock.timer(() => given.cman.sendData(numbers(this.operation)));
+    this.hung = clock.timer(() => {
+      given.cman.sendData(numbers(this.operation));
+      this.setProblem(`a ${this.operation === DiskOperation.READ ? 'read' : 'write'} hangs`);
+    });
+  }
+
+  get use(): Omit<DiskUse, 'failing'> {
+    const { problem, evictions, lastEvicted, rules, member } = this;
+    const { master, score, mostScore, neededScore } = this.reported();
+    const mustHandOver = rules.masterWins && member.state === DiskState.MASTER;
+    return { master, mustHandOver, score, mostScore, neededScore, problem, evictions, lastEvicted };
   }
 
   /** Rejects with a KeeperError on a fatal error, after which the disk's votes do not count on this node. */
@@ -169,13 +185,14 @@ export class Keeper {
       const blocks = sectors.map((sector, index) => readNodeBlock(sector, index + 1));
       const turn = this.member.cycle({ blocks, members, score: score() });
       await this.act(turn, started);
-      if (turn.problem === undefined) this.badCycles = 0;
+      if (turn.problem === undefined) this.goodCycle();
       else this.badCycle(turn.problem);
     } catch (error) {
       if (error instanceof KeeperError) this.fail(error.message);
       else this.badCycle(messageOf(error));
     }
     report(this.reported());
+    this.given.changed?.();
   }
 
   /** Losing the votes is reported at once; gaining them only after this node's block is written, where others can see it. */
@@ -200,6 +217,8 @@ export class Keeper {
   private async evict(node: number): Promise<void> {
     const { disk, cman, log, node: writer, incarnation, unixTime } = this.given;
     log.log('warning', `evicting node ${node}`);
+    this.evictions++;
+    this.lastEvicted = node;
     const notice = { ...idleBlock(node, unixTime()), writer, incarnation, state: DiskState.EVICTED };
     await this.timed(DiskOperation.WRITE, disk.write(node, writeNodeBlock(notice, disk.sectorBytes)));
     if (!this.rules.allowKill || this.member.peers.some((peer) => peer.node === node && peer.hasBeenAbsent)) return;
@@ -233,10 +252,25 @@ export class Keeper {
     }
   }
 
+  /** A lasting problem is logged once. */
+  private setProblem(problem: string): void {
+    if (problem !== this.problem) this.given.log.log('error', problem);
+    this.problem = problem;
+    this.given.changed?.();
+  }
+
+  private goodCycle(): void {
+    this.badCycles = 0;
+    // The cycle may have ended too late to renew the lease.
+    if (this.problem === undefined || !this.lease.running) return;
+    this.problem = undefined;
+    this.given.log.log('notice', 'the disk works again');
+  }
+
   private badCycle(problem: string): void {
     const { ioTimeout, maxErrorCycles } = this.rules;
     this.badCycles++;
-    this.given.log.log('error', problem);
+    this.setProblem(problem);
     if (ioTimeout || maxErrorCycles === 0 || this.badCycles < maxErrorCycles) return;
     this.fail(`${this.badCycles} consecutive quorum disk cycles had errors, the last: ${problem}`);
   }
@@ -249,6 +283,8 @@ export class Keeper {
     this.poll(false);
     this.member.stepDown();
     if (rules.masterWins) this.setVotes(0);
+    this.problem ??= reason;
+    this.given.changed?.();
     if (rules.ioTimeout) this.restart(reason);
   }
 
@@ -316,7 +352,7 @@ export class Keeper {
     const { clock, log } = this.given;
     const wait = new Wait(clock);
     const end = clock.now() + this.handOverMs;
-    if (this.failure !== undefined) await this.restartIfEvicted();
+    await this.restartIfEvicted();
     if (this.isRestarting) return;
     this.member.leave();
     while (this.member.isAwaited && clock.now() < end) {
@@ -327,7 +363,7 @@ export class Keeper {
     await this.writeOwn().catch((error: unknown) => log.log('error', messageOf(error)));
   }
 
-  /** An evicted node's daemon is killed, and without the daemon no cycle gets as far as the eviction notice. */
+  /** An evicted node's daemon is killed. It may stop this program as it ends, and without it no cycle gets as far as the notice. */
   private async restartIfEvicted(): Promise<void> {
     const { disk, node, log } = this.given;
     try {

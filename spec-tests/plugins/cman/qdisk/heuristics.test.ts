@@ -31,9 +31,9 @@ describe('qdisk: heuristics', () => {
 
   it('are worth nothing before they have found all well', () => {
     const all = heuristics();
-    expect(all.score).to.deep.equal({ score: 0, max: 3 });
+    expect(all.score).to.deep.equal({ score: 0, max: 3, doubtful: 0 });
     round({ gateway: true, storage: false });
-    expect(all.score).to.deep.equal({ score: 2, max: 3 });
+    expect(all.score).to.deep.equal({ score: 2, max: 3, doubtful: 0 });
   });
 
   it('count until they have failed so many times in a row', () => {

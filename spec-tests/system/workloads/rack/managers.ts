@@ -1,18 +1,16 @@
-import { readFileSync } from 'node:fs';
 import { APPLICATIONS, INTERVAL_S, NAMES, type Name } from './applications.js';
 import { OUTSIDE_HOST, PASSWORD, type Rack } from './rack.js';
 
 /** Of the power switch and the witness. */
 export const OUTSIDE_ADDRESS = `10.77.0.${OUTSIDE_HOST}`;
-/** An evicted node would reboot its machine. */
-const NO_REBOOT =
-  '[Service]\nCapabilityBoundingSet=\nProtectKernelTunables=yes\nExecStartPre=/usr/bin/test ! -w /proc/sysrq-trigger\n';
-const QUORUM_DISK_PAGE = new URL('../../../../docs/reference/compatibility/quorum-disk.md', import.meta.url);
+/** An evicted node would reboot this machine. systemd-nspawn makes that file read-only, and no daemon starts unless it has. */
+const NO_REBOOT = '[Service]\nExecStartPre=/usr/bin/test ! -w /proc/sysrq-trigger\n';
 
 export interface Manager {
   readonly name: string;
-  /** The unit of the quorum device that two nodes get. */
+  /** The quorum device that two nodes get, and the unit with which it stops. */
   readonly device: string;
+  readonly deviceUnit: string;
   /** A command that succeeds when the node counts three votes. */
   readonly hasAllVotes: string;
   /** Starts a cluster with fencing and the applications, also at boot. */
@@ -25,6 +23,7 @@ export interface Manager {
 export const AMF: Manager = {
   name: 'AMF',
   device: 'corosync-qdevice',
+  deviceUnit: 'corosync-qdevice',
   hasAllVotes: "chorale status | grep '3 of 3 votes'",
   // It is refused for an application without a failure.
   clearsFailures: NAMES.map((name) => `chorale amf repaired ${name} || true`).join('; '),
@@ -60,18 +59,19 @@ export const AMF: Manager = {
 export const RESOURCE_MANAGER: Manager = {
   name: 'the resource manager',
   device: 'qdisk',
+  deviceUnit: 'choraled',
   hasAllVotes: "chorale cman status | grep -i 'total votes:* *3'",
   move: (name, host) => `chorale rgmanager relocate ${name} n${host}`,
   async setUp(rack) {
     const { hosts, ids } = rack;
-    const unit = /\[Unit\][^]*?WantedBy.*/.exec(readFileSync(QUORUM_DISK_PAGE, 'utf8'))![0];
     for (const host of ids) {
       await hosts.write(host, '/etc/default/choraled', 'CHORALED_OPTIONS=-c /etc/corosync/cluster.conf\n');
       await hosts.write(host, '/etc/corosync/cluster.conf', clusterConf(ids));
-      await hosts.write(host, '/etc/systemd/system/qdisk.service', `${unit}\n${NO_REBOOT}`);
+      await hosts.exec(host, 'mkdir -p /etc/systemd/system/choraled.service.d');
+      await hosts.write(host, '/etc/systemd/system/choraled.service.d/no-reboot.conf', NO_REBOOT);
     }
     if (ids.length === 2) await hosts.exec(1, 'truncate -s 1M /srv/qdisk && chorale qdisk make /srv/qdisk shop');
-    await rack.onAll(`systemctl enable --now choraled ${ids.length === 2 ? 'qdisk' : ''}`);
+    await rack.onAll('systemctl daemon-reload && systemctl enable --now choraled');
   },
 };
 

@@ -1,0 +1,53 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { SectorDevice, messageOf, type HostCheck } from 'chorale/sdk/cli';
+import { CLUSTER_DOCUMENT_KEY } from 'chorale/sdk/engine';
+import { readConfiguration } from '../../model/configuration.js';
+import { openDisk } from '../device.js';
+import { readClusterDocument, readSettings, type Settings } from '../index.js';
+import { MAX_NODES } from '../layout.js';
+import { NotPermitted, deviceWith } from './find.js';
+
+const PROBE_MS = 5000;
+
+/** Reports all that would keep the daemon from using the quorum disk on this host. It only reads. */
+const hostCheck: HostCheck = async (keys) => {
+  const tokenMs = Number(keys.get('runtime.config.totem.token'));
+  const { nodes, diskVotes, devicePollMs } = readConfiguration(keys, tokenMs);
+  if (diskVotes === undefined) return { errors: [], warnings: [] };
+  const errors = nodes
+    .filter(({ id }) => id > MAX_NODES)
+    .map(({ id, name }) => `it has slots for nodes 1 to ${MAX_NODES}, and ${name} has the id ${id}`);
+  const warnings: string[] = [];
+  if (devicePollMs < tokenMs)
+    warnings.push(
+      `quorum_dev_poll is below the token timeout, so a failed master can cost quorum: set it to ${tokenMs}`,
+    );
+  try {
+    const given = readClusterDocument(String(keys.get(CLUSTER_DOCUMENT_KEY)));
+    const settings = readSettings(given, { tokenMs, nodeVotes: nodes.map(({ votes }) => votes) });
+    warnings.push(...settings.warnings);
+    const late = delay(PROBE_MS, `a device has not answered for ${PROBE_MS / 1000} s: check the storage`, {
+      ref: false,
+    });
+    const problem = await Promise.race([probe(settings), late]);
+    if (problem !== undefined) errors.push(problem);
+  } catch (error) {
+    (error instanceof NotPermitted ? warnings : errors).push(messageOf(error));
+  }
+  const named = (text: string): string => `quorum disk: ${text}`;
+  return { errors: errors.map(named), warnings: warnings.map(named) };
+};
+
+export default hostCheck;
+
+async function probe(settings: Settings): Promise<string | undefined> {
+  const path = await deviceWith(settings);
+  try {
+    await using device = await SectorDevice.open(path);
+    await openDisk(device);
+    return undefined;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EACCES') throw new NotPermitted([path]);
+    return `${path}: ${messageOf(error)}`;
+  }
+}
