@@ -18,14 +18,13 @@ export interface ProgramBindings {
   readonly device: Device;
   readonly programs: { readonly run: RunProgram };
   readonly status: { write(report: Report): void };
-  /** Reboots the machine. If it returns a promise, that settles only when the reboot has failed. */
-  readonly restart: (reason: string) => unknown;
+  readonly restart: (reason: string) => void;
   /** Reads the current settings. */
   readonly readAgain: () => Promise<Settings>;
   /** Calls back when the operator requests a reload. */
   readonly onReload: (reload: () => void) => void;
   /** @internal The daemon has started the program. It follows its state, and ends it after the node's handover. */
-  readonly supervisor?: { changed(use: DiskUse): void } | undefined;
+  readonly supervisor?: { changed(use: DiskUse): void; recordReset(reason: string): Promise<void> } | undefined;
 }
 
 /**
@@ -41,7 +40,7 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
   }
   const unixTime = (): number => Math.floor(now() / 1000);
   const heuristics = new Heuristics(settings.heuristics, clock, programs.run, log);
-  let restarting: unknown;
+  let restarting: Promise<void> | undefined;
   const keeper: Keeper = new Keeper({
     node,
     rules: settings.rules,
@@ -50,7 +49,9 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
     cman,
     restart: (reason) => {
       const failing = heuristics.failing.map((program) => `; heuristic "${program}" fails`);
-      restarting = given.restart(reason + failing.join(''));
+      const text = reason + failing.join('');
+      if (supervisor === undefined) given.restart(text);
+      else restarting = supervisor.recordReset(text).then(() => given.restart(text));
     },
     log,
     unixTime,
@@ -95,7 +96,7 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
 }
 
 /** The settings that `Keeper.follow` does not apply, as a comparable string. */
-function fixedPartOf({ rules, warnings: _, ...rest }: Settings): string {
+function fixedPartOf({ rules, ...rest }: Settings): string {
   const { intervalMs, tko, tkoUp, upgradeWait, masterWait, minScore, name } = rules;
   return JSON.stringify([rest, intervalMs, tko, tkoUp, upgradeWait, masterWait, minScore, name]);
 }

@@ -12,6 +12,7 @@ import { jobsMetric } from '../../../core/features/coordination/engine/queues/mo
 import { RINGS_METRICS } from '../../../core/features/rings/daemon/metrics.js';
 import { monitoring as maintenance } from '../../../core/services/maintenance/monitoring.js';
 import { monitoring as amf } from '../../../plugins/amf/monitoring.js';
+import { monitoring as cman } from '../../../plugins/cman/qdisk/monitoring.js';
 import { monitoring as fence } from '../../../plugins/fence/monitoring.js';
 import { monitoring as rgmanager } from '../../../plugins/rgmanager/monitoring.js';
 
@@ -25,6 +26,7 @@ export const ALL_METRICS = [
   ...ofService('coordination', [jobsMetric, ...BUDGET_METRICS]),
   ...ofService('myservice', [...USAGE_METRICS, ...TIMER_METRICS, ...BUDGET_METRICS]),
   ...ofService('maintenance', maintenance.metrics!),
+  ...ofService('cman', cman.metrics!),
   ...ofService('fence', fence.metrics!),
   ...ofService('amf', amf.metrics!),
   ...ofService('rgmanager', rgmanager.metrics!),

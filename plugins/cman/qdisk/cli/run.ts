@@ -66,14 +66,13 @@ async function run(options: RunOptions, choice: DaemonChoice, io: CommandIo): Pr
         setRealTime(native, settings, log);
         const isDropped = supervised && settings.statusFile === STANDARD_OUTPUT;
         const status = { write: statusWriter(isDropped ? undefined : settings.statusFile, io, log) };
-        const restart = async (reason: string): Promise<void> => {
-          log.log('emerg', `the machine is restarted: ${reason}`);
-          if (supervised) await recordReset(nodeId, reason);
-          restartMachine(log);
-        };
+        const restart = (reason: string): void => restartMachine(reason, log);
         const onReload = (reload: () => void): void => void process.on('SIGHUP', reload);
         const bindings = { clock: nodeClock, now: Date.now, log, cman, device, programs, status, restart };
-        const supervisor = supervised && { changed: statePrinter(io) };
+        const supervisor = supervised && {
+          changed: statePrinter(io),
+          recordReset: (reason: string) => recordReset(nodeId, reason),
+        };
         const ending = await useQuorumDisk(settings, { ...bindings, readAgain, onReload, supervisor }, stop);
         if (ending === 'restarted')
           throw new CommandError(
@@ -141,7 +140,8 @@ function setRealTime(native: ProcessControl, { scheduler, priority }: Settings, 
   }
 }
 
-function restartMachine(log: Logger): void {
+function restartMachine(reason: string, log: Logger): void {
+  log.log('emerg', `the machine is restarted: ${reason}`);
   try {
     rebootMachine();
   } catch (error) {

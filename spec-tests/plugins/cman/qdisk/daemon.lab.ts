@@ -46,7 +46,8 @@ describe('qdisk: with a real daemon', function () {
     expect((await cluster.command(1, 'status')).stdout).to.match(/quorum disk +1 vote, master n1, score 1 of 1/);
     const pid = Number(readFileSync(join(cluster.runDirectory, 'choraled-n1-qdisk.pid'), 'utf8'));
     await daemon.kill();
-    const hasEnded = (): boolean => attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('qdisk')) !== true;
+    const hasEnded = (): boolean =>
+      attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('qdisk')) !== true;
     await eventually('the end of the program', hasEnded);
     expect((await cluster.command(1, 'qdisk', 'list', disk)).stdout).to.match(/ none\n/);
   });

@@ -35,6 +35,7 @@ class Site {
   readonly cluster: CmanCluster;
   readonly hanging = new Map<number, (() => void)[]>();
   readonly sick = new Set<number>();
+  readonly resets: string[] = [];
   isAttached = true;
   private readonly disk = new MemoryDevice();
   private readonly document: string;
@@ -110,6 +111,11 @@ class Site {
     const cman = new CmanClient(cluster.simulated.node(node).connect('cman', { pid: process.pid, uid: 0, gid: 0 }));
     const settings = readSettings(readClusterDocument(this.document), { tokenMs: 10_000, nodeVotes: [1, 1] });
     const log: Logger = { enabled: () => true, log: print };
+    const recordReset = (reason: string): Promise<void> => {
+      const record = { timeMs: this.engine(node).disk!.nowMs, reason };
+      cluster.simulated.disk(node).put(resetFileOf(node), new TextEncoder().encode(JSON.stringify(record)));
+      return Promise.resolve();
+    };
     const bindings = {
       log,
       device,
@@ -118,10 +124,10 @@ class Site {
       now: () => cluster.simulated.now,
       programs: { run: (_: string, done: (isGood: boolean) => void) => done(!this.sick.has(node)) },
       status: { write: () => undefined },
-      restart: () => undefined,
+      restart: (reason: string) => void this.resets.push(reason),
       readAgain: () => Promise.resolve(settings),
       onReload: () => undefined,
-      supervisor: { changed: (use: unknown) => print(LineKind.STATE, JSON.stringify(use)) },
+      supervisor: { changed: (use: unknown) => print(LineKind.STATE, JSON.stringify(use)), recordReset },
     };
     const exit = (code: number): void => {
       cman.close();
@@ -153,7 +159,10 @@ describe('qdisk: run by the daemon', () => {
     await site.run(1);
     expect(site.warnings(1)).to.match(/^qdisk-starting/);
     await site.run(14);
-    expect([site.fields(2), site.warnings(2)]).to.deep.equal([{ 'quorum disk': '1 vote, master n1, score 1 of 1' }, []]);
+    expect([site.fields(2), site.warnings(2)]).to.deep.equal([
+      { 'quorum disk': '1 vote, master n1, score 1 of 1' },
+      [],
+    ]);
     expect(site.metrics(1)).to.include({ qdisk_up: 1, qdisk_votes: 1, qdisk_master: 1, qdisk_io_failing: 0 });
     expect(site.logged('quorum disk: this node is master')).to.have.length(1);
   });
@@ -209,10 +218,11 @@ describe('qdisk: run by the daemon', () => {
   });
 
   it('logs the reason for a reset once, at the next start', async () => {
-    const site = await voting();
+    const site = await voting({ votes: '1', reboot: '1' });
     const { simulated } = site.cluster;
-    const record = { timeMs: site.engine(2).disk!.nowMs, reason: 'node 1 has evicted this node' };
-    simulated.disk(2).write(resetFileOf(2), new TextEncoder().encode(JSON.stringify(record)), () => undefined);
+    site.sick.add(2);
+    await site.run(5);
+    expect(site.resets).to.have.length(1);
     site.isAttached = false;
     for (let boot = 0; boot < 2; boot++) {
       await site.run(1);
@@ -222,7 +232,9 @@ describe('qdisk: run by the daemon', () => {
       await simulated.formed(1, 2);
     }
     expect(site.logged('ordered a reset')).to.have.length(1);
-    expect(site.warnings(2)).to.match(/qdisk-reset: .* at 2026-01-01T\S+Z: node 1 has evicted this node/);
+    expect(site.warnings(2)).to.match(
+      /qdisk-reset: .* at 2026-01-01T\S+Z: score 0 of 1 .*heuristic "ping gateway" fails/,
+    );
   });
 
   it("gives way to a site's qdiskd, and returns when that has ended", async () => {
