@@ -42,21 +42,12 @@ static cs_error_t store(const struct fields *response, const struct results *to)
     return CS_OK;
 }
 
-/* confdb_overview(3) promises to allocate each value of "cman_private", so the pointer may be uninitialized or freed. */
-static void keep_allocating(struct session *session, const struct fields *request, hdb_handle_t found, void **value) {
-    static const char name[] = "cman_private";
-    if (request->id != CURSOR_NEXT) return;
-    if (request->name.length == strlen(name) && memcmp(request->name.data, name, strlen(name)) == 0) session->cman_private = found;
-    if (value != NULL && request->object == session->cman_private) *value = NULL;
-}
-
 static cs_error_t call(confdb_handle_t handle, const struct fields *request, const struct results *results) {
     struct session *session = instance_enter(handle);
     if (session == NULL) return CS_ERR_BAD_HANDLE;
     struct fields response;
     cs_error_t error = session_call(session, request, &response);
     if (error != CS_OK || results == NULL) return instance_leave(&session->instance, error);
-    keep_allocating(session, request, response.object, results->long_value);
     return instance_leave(&session->instance, store(&response, results));
 }
 

@@ -10,8 +10,6 @@ struct session {
     /* In standalone mode: the process that has the tree, and the socket to it. Otherwise the pid is 0. */
     pid_t helper;
     int helper_socket;
-    /* The object of this name, once the program has found it. No object has the handle 0. */
-    hdb_handle_t cman_private;
 };
 
 /* Sends a request from a thread that has entered the session. The response is valid until it leaves. */

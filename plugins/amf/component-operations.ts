@@ -7,7 +7,7 @@ import { registered, registrable } from './model/registration.js';
 import type { NodeDuty } from './node/duty.js';
 import { Operations } from './protocol.js';
 import { protectionGroupOf, type ProtectionGroups } from './protection-groups.js';
-import { RecommendedRecovery } from './states.js';
+import { HaState, RecommendedRecovery } from './states.js';
 
 const decoder = new TextDecoder();
 
@@ -84,7 +84,11 @@ function serveLocalOperations({ serveLocal, model, duty, groups, machine }: Depe
     duty.monitors.stop(request);
   });
   serveLocal(Operations.haStateGet, ({ component, work }) => {
-    const ha = componentOf(duty.privateModel ?? model(), component).state.held[work];
+    const { held, calls } = componentOf(duty.privateModel ?? model(), component).state;
+    const isQuiescing = calls.some(
+      ({ ha, accepted, works }) => ha === HaState.QUIESCING && accepted && works.includes(work),
+    );
+    const ha = isQuiescing ? HaState.QUIESCING : held[work];
     if (ha === undefined) throw new SaError('ERR_NOT_EXIST', `${component} does not have ${work}`);
     return { ha };
   });

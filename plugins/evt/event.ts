@@ -164,7 +164,7 @@ export class EvtEvent {
   /**
    * saEvtEventPublish: sends a copy of the event, with this data, to all subscribers. Resolves to the event id once it is ordered in
    * the cluster; the event can be changed and published again. Rejects with ERR_INVALID_PARAM, ERR_TOO_BIG, ERR_BAD_HANDLE, ERR_ACCESS
-   * for a delivered event or without PUBLISHER, ERR_NO_RESOURCES if too many events are retained.
+   * without PUBLISHER, ERR_NO_RESOURCES if too many events are retained.
    */
   async publish(eventData: Bytes | null = null, eventDataSize?: number): Promise<bigint> {
     const bytes = toBytes(eventData ?? noBytes, 'the data of an event', SaError);
@@ -176,7 +176,6 @@ export class EvtEvent {
       throw new SaError('ERR_TOO_BIG', `${eventDataSize} bytes of data; the maximum is ${Limits.DATA}`);
     }
     this.check();
-    if (this.data !== undefined) throw new SaError('ERR_ACCESS', 'a delivered event cannot be published');
     if (!this.channel.isPublisher) throw new SaError('ERR_ACCESS', 'the channel was not opened with PUBLISHER');
     const { patterns, priority, retentionTime: retention, publisherName: publisher } = this.attributes;
     const data = eventDataSize === bytes.length ? bytes : bytes.subarray(0, eventDataSize);

@@ -2,8 +2,8 @@ import type { OwnerId, ReplyTo } from 'chorale/sdk/engine';
 import type { MessageId } from './messages.proto.js';
 import { MAX_TAKEN, type Queue } from './queue.js';
 
-/** Maximum outstanding receive callbacks per reader. More follow as it takes messages. */
-const MAX_NOTICES = 64;
+/** Receive callbacks for one queue in one step. A queue may have a million messages when it is opened. */
+const NOTICES_AT_ONCE = 64;
 
 export interface Waiter {
   readonly to: ReplyTo;
@@ -35,6 +35,8 @@ export interface ReadersOptions {
   readonly none: (to: ReplyTo) => void;
   readonly closed: (to: ReplyTo) => void;
   readonly received: (queue: Queue) => void;
+  /** Callbacks are left for `offerNext`. */
+  readonly fallsBehind: () => void;
   /** The client is about to be disconnected, and gets no further message. */
   readonly isLeaving: (owner: OwnerId) => boolean;
 }
@@ -42,6 +44,8 @@ export interface ReadersOptions {
 /** The local readers and their pending calls. No other node needs this state, so it is not replicated. */
 export class Readers {
   private readonly readers = new Map<string, Reader>();
+  /** The queues that have messages without a callback yet. */
+  private readonly behind = new Map<string, Queue>();
 
   constructor(private readonly options: ReadersOptions) {}
 
@@ -52,6 +56,7 @@ export class Readers {
   closed({ id }: Pick<Queue, 'id'>): void {
     for (const { to } of this.readers.get(id)?.waiters ?? []) this.options.closed(to);
     this.readers.delete(id);
+    this.behind.delete(id);
   }
 
   wait(queue: Queue, waiter: Waiter, poll: boolean): void {
@@ -84,6 +89,7 @@ export class Readers {
 
   /** Notifies waiters and the receive callback of the available messages. */
   offer(queue: Queue): void {
+    this.behind.delete(queue.id);
     const reader = this.readers.get(queue.id);
     if (reader === undefined || this.options.isLeaving(queue.owner)) return;
     const { count } = queue;
@@ -91,10 +97,21 @@ export class Readers {
       reader.reserved++;
       this.options.ready(queue, reader.waiters.shift()!);
     }
-    while (reader.callback && reader.noticed < Math.min(count, MAX_NOTICES)) {
+    for (let left = NOTICES_AT_ONCE; reader.callback && reader.noticed < queue.count; left--) {
+      if (left === 0) {
+        this.behind.set(queue.id, queue);
+        return this.options.fallsBehind();
+      }
       reader.noticed++;
       this.options.received(queue);
     }
+  }
+
+  /** Continues the callbacks of one queue. Returns whether any are left. */
+  offerNext(): boolean {
+    const [queue] = this.behind.values();
+    if (queue !== undefined) this.offer(queue);
+    return this.behind.size > 0;
   }
 
   /** Records that the program has received a message. */

@@ -6,8 +6,11 @@ export type QueueLevel = 'low' | 'good' | 'high' | 'critical';
 /**
  * Synchronization waits for the quorum device's vote. corosync-qdevice reads cmap after a reload, which may load a plugin
  * and so start a synchronization, and it cannot vote while that read blocks.
+ *
+ * CPG and EVS announce members before the synchronization ends, and programs send from that callback without a retry. The host holds
+ * their multicasts until the end.
  */
-const SERVED_IN_SYNCHRONIZATION: ReadonlySet<string> = new Set(['votequorum', 'cmap']);
+const SERVED_IN_SYNCHRONIZATION: ReadonlySet<string> = new Set(['votequorum', 'cmap', 'cpg', 'evs']);
 
 /** Requests per client and round, by level. */
 const REQUESTS_AT_ONCE: Readonly<Record<QueueLevel, number>> = { low: 50, good: 5, high: 1, critical: 1 };

@@ -36,6 +36,8 @@ export function setV8Flags(): void {
   setFlagsFromString('--no-parallel-scavenge');
   // Buffers that wait for those threads to free them count towards the next full collection.
   setFlagsFromString('--no-concurrent-array-buffer-sweeping');
+  // This thread's heap has its limit by now. The flag would override the `resourceLimits` of every later thread.
+  setFlagsFromString('--max-old-space-size=0');
   detachFirstBuffer();
 }
 

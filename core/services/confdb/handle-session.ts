@@ -64,12 +64,21 @@ export class HandleSession implements ConfdbSession<typeof HandleRequest> {
     KEY_CREATE: (request, reply) => {
       const type = request.number + C_TYPE_OFFSET;
       if (type < C_TYPE_OFFSET || type > ValueType.BINARY) return reply(ERR_INVALID_PARAM);
-      const [object, key] = [this.objectOf(request), newSegment(request.key)];
+      const [object, key] = [this.objectOf(request), newSegment(keyName(request))];
       const value = fromC({ type: type as ValueType, bytes: request.value }, this.requiredType(object, key));
-      this.set(object, key, value, reply);
+      const finish = this.database.tree.beginCreation(object, key);
+      try {
+        this.set(object, key, value, (error) => {
+          finish(error === OK);
+          reply(error);
+        });
+      } catch (error) {
+        finish(false);
+        throw error;
+      }
     },
     KEY_REPLACE: (request, reply) => {
-      const [object, key] = [this.objectOf(request), segmentOf(request.key)];
+      const [object, key] = [this.objectOf(request), segmentOf(keyName(request))];
       const old = this.database.get(this.client, object, key);
       if (old === undefined) return reply(ERR_ACCESS);
       const required = this.requiredType(object, key);
@@ -80,20 +89,25 @@ export class HandleSession implements ConfdbSession<typeof HandleRequest> {
       const { isExplicit } = object;
       // The program still has the handle, so the object has to outlive its last key.
       object.isExplicit ||= object.keys.size === 1;
-      this.database.delete(this.client, object, segmentOf(request.key), (error) => {
+      this.database.delete(this.client, object, segmentOf(keyName(request)), (error) => {
         if (error !== OK) object.isExplicit = isExplicit;
         reply(cError(error));
       });
     },
     KEY_GET: (request, reply) => {
-      const found = this.keyOf(this.objectOf(request), segmentOf(request.key));
+      const found = this.keyOf(this.objectOf(request), segmentOf(keyName(request)));
       reply(found ? OK : ERR_ACCESS, found);
     },
     KEY_ADJUST: (request, reply) =>
-      this.database.adjust(this.client, this.objectOf(request), segmentOf(request.key), request.number, (error, sum) =>
-        error === OK
-          ? reply(OK, { number: Number(BigInt.asIntN(32, BigInt(readNumber(sum!)))) })
-          : reply(cError(error)),
+      this.database.adjust(
+        this.client,
+        this.objectOf(request),
+        segmentOf(keyName(request)),
+        request.number,
+        (error, sum) =>
+          error === OK
+            ? reply(OK, { number: Number(BigInt.asIntN(32, BigInt(readNumber(sum!)))) })
+            : reply(cError(error)),
       ),
     TRACK_START: (request, reply) => {
       this.tracked.set(this.objectOf(request), request.number !== 0);
@@ -180,6 +194,9 @@ export class HandleSession implements ConfdbSession<typeof HandleRequest> {
     return granted.some((prefix) => prefix.startsWith(object.prefix)) ? object : undefined;
   }
 }
+
+/** Programs pass the length of a key's name with or without its terminator. */
+const keyName = ({ key }: Fields): string => key.split('\0', 1)[0]!;
 
 const cError = (error: number): number => (error === ERR_NOT_EXIST ? ERR_ACCESS : error);
 

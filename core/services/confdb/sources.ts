@@ -20,6 +20,7 @@ const RING = 'runtime.totem.pg.mrp.srp.';
 const STATISTICS = [
   ['stats.pg.', 'runtime.totem.pg.'],
   ['stats.srp.', RING],
+  ['stats.ipcs.global.', 'runtime.connections.'],
 ] as const;
 
 /** Fills the tree from cmap, the statistics and the defaults, and keeps it current. */

@@ -49,6 +49,8 @@ export class Tree {
   listener: TreeListener = () => undefined;
   private readonly byHandle = new Map([[ROOT_HANDLE, this.root]]);
   private lastHandle = 0n;
+  /** The paths of `beginCreation` that have had no event yet. */
+  private readonly creations = new Set<string>();
 
   object(handle: bigint): TreeObject | undefined {
     return this.byHandle.get(handle);
@@ -85,8 +87,19 @@ export class Tree {
     return object;
   }
 
+  /**
+   * Corosync 1 reports each creation of a key, even if the key exists with that value. Call the result after the write, with whether
+   * it has succeeded.
+   */
+  beginCreation(object: TreeObject, key: string): (hasSucceeded: boolean) => void {
+    this.creations.add(object.prefix + key);
+    return (hasSucceeded) => {
+      if (this.creations.delete(object.prefix + key) && hasSucceeded) this.listener('key created', object, key);
+    };
+  }
+
   setKey(object: TreeObject, key: string, read: ReadValue): void {
-    const kind = object.keys.has(key) ? 'key replaced' : 'key created';
+    const kind = this.creations.delete(object.prefix + key) || !object.keys.has(key) ? 'key created' : 'key replaced';
     object.keys.set(key, read);
     this.listener(kind, object, key);
   }

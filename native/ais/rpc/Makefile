@@ -11,7 +11,7 @@ $(error PREFIX must be an absolute path)
 endif
 
 # The other files of ../src belong to the SA Forum's libraries.
-SHARED = call cancel daemon dispatch exit_notice fork objects proto_read proto_write requests seats selection session sharing wait \
+SHARED = call cancel daemon dispatch exit_notice fork objects proto_read proto_write requests seats selection session sharing siblings wait \
   watcher wire_libqb
 SOURCES = $(wildcard *.c) $(SHARED:%=../src/%.c)
 

@@ -55,4 +55,6 @@ void *tracked_set(struct session *session, const struct kind *kind, struct proto
     return tracked;
 }
 
-SaTimeT lenient_timeout(SaTimeT timeout) { return AIS_OPENAIS && timeout <= 0 ? SA_TIME_END : timeout; }
+SaTimeT lenient_timeout(SaTimeT timeout) { return AIS_OPENAIS ? SA_TIME_END : timeout; }
+
+SaTimeT lenient_nonzero_timeout(SaTimeT timeout) { return timeout == 0 ? 0 : lenient_timeout(timeout); }

@@ -44,5 +44,7 @@ void *tracked_find(struct session *session, const struct kind *kind, struct prot
 /* With the lock: starts tracking, or changes its mode. Returns NULL if memory runs out. */
 void *tracked_set(struct session *session, const struct kind *kind, struct proto_bytes name, SaUint8T changes);
 
-/* For calls whose timeout openais ignores. Its programs pass 0 there, which means no limit in that family. */
+/* For calls whose timeout openais ignores. Its programs pass any value there, so that family has no limit. */
 SaTimeT lenient_timeout(SaTimeT timeout);
+/* The same for calls that openais fails at once with a timeout of 0. */
+SaTimeT lenient_nonzero_timeout(SaTimeT timeout);

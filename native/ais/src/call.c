@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
 #include "runtime.h"
+#include "siblings.h"
 
 enum {
     /* Replies that may stay unread while a program only makes asynchronous calls. */
@@ -40,6 +41,7 @@ static struct call *take_call(struct session *session, uint32_t number) {
     *link = call->next;
     if (session->calls_end == &call->next) session->calls_end = link;
     session->call_count--;
+    if (call->is_expected) siblings_forget(session->siblings, number);
     return call;
 }
 
@@ -69,12 +71,14 @@ static uint32_t free_calls(const struct session *session, uint32_t first) {
 
 /* Skips the numbers of pending calls: one that waits for a lock may outlast any number of others. */
 static uint32_t next_call(struct session *session) {
+    uint32_t number;
     do {
-        session->last_call = (session->last_call + 1) % CALLS;
-        if (session->free_calls == 0) session->free_calls = free_calls(session, session->last_call);
+        number = siblings_next_call(session->siblings) % CALLS;
+        if ((number - session->first_free_call) % CALLS < session->free_calls) break;
+        session->first_free_call = number;
+        session->free_calls = free_calls(session, number);
     } while (session->free_calls == 0);
-    session->free_calls--;
-    return session->last_call;
+    return number;
 }
 
 /* Encodes a request. The parts may point into the request's data, which must stay valid. */
@@ -98,13 +102,19 @@ SaAisErrorT session_sleep(struct session *session, int64_t deadline) {
     return session_wait(session, never, NULL, deadline);
 }
 
+static SaAisErrorT send_now(struct session *session, const struct proto_parts *parts, struct call *call) {
+    if (call->is_expected && !siblings_expect(session->siblings, call->number)) return SA_AIS_ERR_TRY_AGAIN;
+    SaAisErrorT error = request_send(session, parts->parts, parts->count, call->number, call->is_expected);
+    if (error == SA_AIS_OK) add_call(session, call);
+    else if (call->is_expected) siblings_forget(session->siblings, call->number);
+    return error;
+}
+
 /* Sends a request when there is room, and registers the call. Returns ERR_TIMEOUT if there was no room by the deadline. */
-static SaAisErrorT send_until(struct session *session, const struct proto_parts *parts, struct call *call,
-                              bool may_keep, int64_t deadline) {
+static SaAisErrorT send_until(struct session *session, const struct proto_parts *parts, struct call *call, int64_t deadline) {
     for (int64_t pause = FIRST_PAUSE;; pause = 2 * pause < MAX_PAUSE ? 2 * pause : MAX_PAUSE) {
         TRY(session_state(session));
-        SaAisErrorT error = request_send(session, parts->parts, parts->count, call->number, may_keep);
-        if (error == SA_AIS_OK) add_call(session, call);
+        SaAisErrorT error = send_now(session, parts, call);
         if (error != SA_AIS_ERR_TRY_AGAIN) return error;
         int64_t now = wire_now(WIRE_MONOTONIC);
         if (now >= deadline) return SA_AIS_ERR_TIMEOUT;
@@ -143,14 +153,14 @@ static SaAisErrorT call_and_wait(struct session *session, const struct operation
     if (timeout < 0) return SA_AIS_ERR_INVALID_PARAM;
     TRY(session_state(session));
     if (timeout == 0) return SA_AIS_ERR_TIMEOUT;
-    struct waiting waiting = {.call = {.ended = waiting_ended}, .arrived = arrived, .about = about};
+    struct waiting waiting = {.call = {.is_expected = true, .ended = waiting_ended}, .arrived = arrived, .about = about};
     struct proto_parts parts;
     TRY(write_request(session, operation, request, &waiting.call, &parts));
     int64_t deadline = deadline_of(timeout);
     /* This thread receives the reply itself, so the watcher need not wake for it. */
     session->sync_calls++;
     selection_update(session);
-    SaAisErrorT error = send_until(session, &parts, &waiting.call, true, deadline);
+    SaAisErrorT error = send_until(session, &parts, &waiting.call, deadline);
     proto_parts_free(&parts);
     if (error == SA_AIS_OK) error = session_wait(session, is_done, &waiting, deadline);
     session->sync_calls--;
@@ -199,6 +209,7 @@ SaAisErrorT session_start(struct session *session, const struct operation *opera
                           void *started) {
     struct callback *callback = started;
     if (callback == NULL) return SA_AIS_ERR_NO_MEMORY;
+    callback->call.is_expected = callback->is_awaited;
     callback->call.ended = started_ended;
     callback->call.dropped = started_dropped;
     selection_resume(session);
@@ -208,7 +219,7 @@ SaAisErrorT session_start(struct session *session, const struct operation *opera
     SaAisErrorT error = write_request(session, operation, request, &callback->call, &parts);
     if (error == SA_AIS_OK) {
         int64_t deadline = wire_now(WIRE_MONOTONIC) + START_TIMEOUT;
-        error = send_until(session, &parts, &callback->call, callback->is_awaited, deadline);
+        error = send_until(session, &parts, &callback->call, deadline);
         proto_parts_free(&parts);
     }
     if (error != SA_AIS_OK) callback_drop(callback);

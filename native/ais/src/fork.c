@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "runtime.h"
+#include "siblings.h"
 
 /*
  * A forked child inherits its parent's handles, but not its other threads. openais programs initialize and then call daemon(), so
@@ -15,6 +16,7 @@ static void reset_in_child(struct session *session) {
     pthread_mutex_init(&session->lock, NULL);
     pthread_cond_init(&session->received, NULL);
     seats_prepare(session);
+    siblings_in_child(session->siblings);
     session->receiver = NULL;
     session->waiters = NULL;
     session->signalled_count = 0;
@@ -39,7 +41,9 @@ static void reset_in_child(struct session *session) {
 static void before_fork(void) {
     watchers_lock();
     objects_lock();
-    if (AIS_OPENAIS) object_sessions(selection_share);
+    if (!AIS_OPENAIS) return;
+    object_sessions(siblings_before_fork);
+    object_sessions(selection_share);
 }
 
 static void after_fork(void) {

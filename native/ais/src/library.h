@@ -260,6 +260,8 @@ bool session_is_selected(const struct session *session);
 struct call {
     struct call *next;
     uint32_t number;
+    /* A thread of this process waits for the reply. */
+    bool is_expected;
     const struct operation *operation;
     void (*ended)(struct session *session, struct call *call, SaAisErrorT error, const void *reply);
     /* Called when the session is finalized; NULL for a synchronous call. */
@@ -344,15 +346,15 @@ struct session {
     bool is_inherited;
     /* The program has given up a call, or the library has sent a request without one, such as for a lease. */
     bool expects_silent_events;
-    uint32_t last_number;
+    struct siblings *siblings;
     /* All objects, by number. */
     struct object **slots;
     size_t slot_count;
     size_t object_count;
-    /* Pending requests, oldest first, and the counts of synchronous and of background calls. */
-    uint32_t last_call;
-    /* So many numbers after last_call are known to be free. */
+    /* So many call numbers from `first_free_call` on are known to be free. */
+    uint32_t first_free_call;
     uint32_t free_calls;
+    /* Pending requests, oldest first, and the counts of synchronous and of background calls. */
     struct call *calls;
     struct call **calls_end;
     size_t call_count;

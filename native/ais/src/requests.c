@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
 #include "runtime.h"
+#include "siblings.h"
 
 /*
  * Threads whose replies arrived together send their next requests together. The first requests are held until the last thread is
@@ -44,7 +45,7 @@ bool requests_send(struct session *session) {
     bool is_refused = false;
     while (session->kept != NULL) {
         struct iovec part = {session->kept->bytes, session->kept->length};
-        SaAisErrorT error = wire_send(session->wire, &part, 1);
+        SaAisErrorT error = siblings_send(session, &part, 1);
         if (error == SA_AIS_ERR_TRY_AGAIN) {
             session->retry_at = requests_until();
             break;
@@ -62,7 +63,7 @@ bool requests_send(struct session *session) {
 SaAisErrorT request_send(struct session *session, const struct iovec *parts, size_t count, uint32_t call,
                          bool may_be_kept) {
     if (may_be_kept && keep(session, parts, count, call)) return SA_AIS_OK;
-    return requests_send(session) ? wire_send(session->wire, parts, count) : SA_AIS_ERR_TRY_AGAIN;
+    return requests_send(session) ? siblings_send(session, parts, count) : SA_AIS_ERR_TRY_AGAIN;
 }
 
 void requests_take_back(struct session *session, uint32_t call) {

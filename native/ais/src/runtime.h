@@ -69,6 +69,19 @@ void session_unlock(struct session *session);
 
 /* ---- wait.c ---- */
 
+/* The event header. In a completion the call number follows. */
+struct event_head {
+    uint32_t id __attribute__((aligned(8)));
+    int32_t length __attribute__((aligned(8)));
+    int32_t error __attribute__((aligned(8)));
+    uint32_t zero;
+};
+struct completion {
+    struct event_head head;
+    uint32_t call;
+    uint32_t zero;
+};
+
 /* Makes the receiving thread wake up by this time. */
 void session_wake_by(struct session *session, int64_t at);
 /* Handles a batch of the events that have arrived, and the alarms. Unlike session_poll, it keeps the lock. */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "runtime.h"
+#include "siblings.h"
 
 /* Weak, so that the simulator can start the counters just below their wrap. */
 __attribute__((weak)) uint32_t counter_start = 0;
@@ -11,6 +12,7 @@ static void free_session(struct object *object) {
     if (session->library->freed != NULL) session->library->freed(session);
     pthread_mutex_destroy(&session->lock);
     pthread_cond_destroy(&session->received);
+    siblings_free(session->siblings);
     free(session->slots);
     free(session->event);
 }
@@ -31,7 +33,7 @@ static SaAisErrorT create_session(const struct library *library, SaUint64T *hand
     session->object = (struct object){.kind = &SESSION, .session = session, .users = 1};
     session->library = library;
     session->event = malloc(library->max_message);
-    session->last_call = session->last_number = counter_start;
+    session->siblings = siblings_create(counter_start);
     session->calls_end = &session->calls;
     session->alarms[WIRE_MONOTONIC] = session->alarms[WIRE_REALTIME] = WIRE_NEVER;
     pthread_mutex_init(&session->lock, NULL);
@@ -40,7 +42,7 @@ static SaAisErrorT create_session(const struct library *library, SaUint64T *hand
     if (callbacks != NULL) memcpy((char *)session + library->callbacks, callbacks, library->callbacks_size);
     if (library->created != NULL) library->created(session);
     SaAisErrorT error = SA_AIS_ERR_NO_MEMORY;
-    if (session->event != NULL) error = wire_connect(library->service, library->max_message, &session->wire);
+    if (session->event != NULL && session->siblings != NULL) error = wire_connect(library->service, library->max_message, &session->wire);
     if (error == SA_AIS_OK && !object_register(&session->object)) {
         wire_close(session->wire);
         error = SA_AIS_ERR_NO_MEMORY;
@@ -70,9 +72,10 @@ void *session_enter(const struct library *library, SaUint64T handle) {
 }
 
 uint32_t session_number(struct session *session) {
-    do session->last_number++;
-    while (session->last_number == 0 || object_numbered(session, NULL, session->last_number) != NULL);
-    return session->last_number;
+    uint32_t number;
+    do number = siblings_next_object(session->siblings);
+    while (number == 0 || object_numbered(session, NULL, number) != NULL);
+    return number;
 }
 
 void session_alarm(struct session *session, enum wire_clock clock, int64_t at) {

@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "exit_notice.h"
 #include "runtime.h"
+#include "siblings.h"
 
 /* The room for replies without a callback, beside that for one event of any size. */
 enum { SILENT_BYTES = 65536 };
@@ -26,9 +26,6 @@ struct shared {
     _Atomic pid_t receiver;
     atomic_bool is_claimed;
     uint64_t claims;
-    uint64_t renewals;
-    ssize_t renewal_length;
-    max_align_t renewal[16];
     /* The events that wait for the next claim, and whether one of them may lead to a callback or an error. */
     bool is_due;
     size_t kept_bytes;
@@ -46,9 +43,8 @@ struct sharing {
     struct stat identity;
     struct exit_notice notice;
     pid_t self;
-    /* The counts at this process's last claim and last renewal. */
+    /* The count at this process's last claim. */
     uint64_t claims;
-    uint64_t renewals;
 };
 
 static void lock_byte(const struct sharing *sharing, pid_t at, short type) {
@@ -140,13 +136,6 @@ void sharing_claim(struct sharing *sharing) {
     sharing_leave(sharing);
 }
 
-static void take_renewal(struct sharing *sharing, struct session *session) {
-    const struct shared *shared = sharing->shared;
-    if (sharing->renewals == shared->renewals) return;
-    sharing->renewals = shared->renewals;
-    session_take_event(session, shared->renewal, shared->renewal_length);
-}
-
 static struct kept_event *kept_at(struct shared *shared, size_t at) { return (void *)((char *)shared->kept + at); }
 
 static size_t size_of(const struct kept_event *event) {
@@ -160,25 +149,23 @@ bool sharing_screen(struct sharing *sharing, struct session *session) {
     bool knows_calls = sharing->claims == shared->claims;
     while (!shared->is_due) {
         struct kept_event *event = kept_at(shared, shared->kept_bytes);
-        ssize_t length = event->length = wire_receive(session->wire, event->bytes, session->library->max_message, 0);
+        ssize_t length = event->length = siblings_receive(session, event->bytes, 0);
         if (length == 0) break;
-        if (event_is_renewal(session, event->bytes, length) && (size_t)length <= sizeof shared->renewal) {
-            memcpy(shared->renewal, event->bytes, (size_t)length);
-            shared->renewal_length = length;
-            shared->renewals++;
+        if (event_is_renewal(session, event->bytes, length)) {
+            session_take_event(session, event->bytes, length);
             continue;
         }
         shared->kept_bytes += size_of(event);
         bool is_silent = knows_calls && event_is_silent_reply(session, event->bytes, length);
         shared->is_due = !is_silent || shared->kept_bytes > SILENT_BYTES;
     }
-    take_renewal(sharing, session);
+    siblings_take_renewal(session);
     return shared->is_due;
 }
 
 void sharing_replay(struct sharing *sharing, struct session *session) {
     struct shared *shared = sharing->shared;
-    take_renewal(sharing, session);
+    siblings_take_renewal(session);
     for (size_t at = 0; at < shared->kept_bytes; at += size_of(kept_at(shared, at)))
         session_take_event(session, kept_at(shared, at)->bytes, kept_at(shared, at)->length);
     shared->kept_bytes = 0;

@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "runtime.h"
+#include "siblings.h"
 
 /* Maximum time until a step of the wall clock is noticed. */
 #define WALL_CLOCK_CHECK INT64_C(1000000000)
@@ -22,26 +23,13 @@ struct waiter {
     struct seat seat;
 };
 
-/* The event header. In a completion the call number follows. */
-struct event_head {
-    uint32_t id __attribute__((aligned(8)));
-    int32_t length __attribute__((aligned(8)));
-    int32_t error __attribute__((aligned(8)));
-    uint32_t zero;
-};
-struct completion {
-    struct event_head head;
-    uint32_t call;
-    uint32_t zero;
-};
-
 SaAisErrorT session_state(const struct session *session) {
     if (session->state == SESSION_OPEN) return SA_AIS_OK;
     return session->state == SESSION_LOST ? SA_AIS_ERR_LIBRARY : SA_AIS_ERR_BAD_HANDLE;
 }
 
 static void signal_waiter(struct session *session, struct waiter *waiter) {
-    if (waiter == session->receiver) wire_wake(session->wire);
+    if (waiter == session->receiver) siblings_wake(session);
     else seat_signal(session, &waiter->seat);
     if (waiter->is_signalled) return;
     waiter->is_signalled = true;
@@ -66,7 +54,7 @@ void session_wake(struct session *session) {
 }
 
 void session_wake_by(struct session *session, int64_t at) {
-    if (session->receiver != NULL && at < session->receiving_until) wire_wake(session->wire);
+    if (session->receiver != NULL && at < session->receiving_until) siblings_wake(session);
 }
 
 static void lose(struct session *session) {
@@ -155,7 +143,7 @@ static void take_events(struct session *session, ssize_t length) {
     int left = MAX_EVENT_BATCH;
     while (length > 0 && take_event(session, session->event, (size_t)length)) {
         if (session->calls == NULL || --left == 0) return;
-        length = wire_receive(session->wire, session->event, session->library->max_message, 0);
+        length = siblings_receive(session, session->event, 0);
     }
     if (length != 0) lose(session);
 }
@@ -167,7 +155,7 @@ static bool receive(struct session *session, struct waiter *self, int64_t deadli
     selection_update(session);
     session_unlock(session);
     unsigned before = self->is_cancellable ? cancel_begin() : 0;
-    ssize_t length = wire_receive(session->wire, session->event, session->library->max_message, deadline);
+    ssize_t length = siblings_receive(session, session->event, deadline);
     if (self->is_cancellable) cancel_end(before);
     pthread_mutex_lock(&session->lock);
     session->receiver = NULL;
@@ -199,7 +187,7 @@ void session_poll(struct session *session) {
 
 void session_take_arrived(struct session *session) {
     for (int left = MAX_EVENT_BATCH; left > 0 && session->receiver == NULL && session->state == SESSION_OPEN; left--) {
-        ssize_t length = wire_receive(session->wire, session->event, session->library->max_message, 0);
+        ssize_t length = siblings_receive(session, session->event, 0);
         if (length == 0) break;
         session_take_event(session, session->event, length);
     }

@@ -24,7 +24,8 @@ import { Document } from '../configuration/document.js';
 import { checkConfiguration, readConfiguration } from '../configuration/index.js';
 import { MAX_FILE_BYTES } from '../configuration/limits.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
-import { withHostsOfNodes, withoutOtherSections } from '../configuration/text.js';
+import { portableText } from '../configuration/portable.js';
+import { withoutOtherSections } from '../configuration/text.js';
 import { configurationSchema } from '../index.js';
 import type { ChangeNote, Editable } from '../messages.proto.js';
 import { Operations } from '../protocol.js';
@@ -241,7 +242,7 @@ async function probeElsewhere(
 function readText(file: string): string {
   try {
     // The limit is for UTF-8, and a file in UTF-16 is twice as long.
-    return withHostsOfNodes(decodeConfig(readFileUpTo(file, 2 * MAX_FILE_BYTES + 2)));
+    return portableText(decodeConfig(readFileUpTo(file, 2 * MAX_FILE_BYTES + 2)));
   } catch (error) {
     const cause =
       error instanceof TooLargeError ? `it is too long, and the limit is ${MAX_FILE_BYTES} bytes` : messageOf(error);

@@ -57,7 +57,10 @@ export function clausesOf(words: readonly string[]): Clause[] {
     const [key, { values }] = [word.slice(0, at), clause.ops.at(-1) ?? clause];
     if (!/^[\w-]+$/.test(key)) throw usage(`"${key}" is not a parameter's name: write KEY=VALUE`);
     if (values.has(key)) throw usage(`${key} is given twice: keep one`);
-    values.set(key, word.slice(at + 1).trim());
+    const value = word.slice(at + 1);
+    // Every member's parser drops them.
+    if (value !== value.trim()) throw usage(`the value of ${key} cannot begin or end with white space: remove it`);
+    values.set(key, value);
   }
   return clauses;
 }

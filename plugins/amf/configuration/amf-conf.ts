@@ -60,7 +60,12 @@ export function readAmfConf(text: string, file: string): Entry[] {
       return openList({ key });
     }
     const [, setting, value] = SETTING.exec(item) ?? [];
-    if (setting === undefined) throw bad(`"${item.slice(0, 40)}" is not a setting: write attribute = value`);
+    if (setting === undefined)
+      throw bad(
+        `"${item.slice(0, 40)}" is not a setting: write attribute = value, and any comment on a line of its own`,
+      );
+    if (inside.classes.some(({ amf }) => amf === setting))
+      throw bad(`${setting} begins a block: end this line with {, and put any comment on a line of its own`);
     add(inside, setting, value!.trim(), line, () => bad(unknown(setting, inside)));
   });
   const left = open.at(-1)!;

@@ -130,7 +130,7 @@ export class Builder {
       const word = text.toLowerCase();
       const known = synonyms?.[word] ?? word;
       if (kind.includes(known)) return known;
-      throw this.bad(line, `${label} is "${text}"; give ${kind.join(', ')}`);
+      throw this.bad(line, `${label} is "${text}"; give ${kind.join(', ')}${commentAdvice(text)}`);
     }
     switch (kind) {
       case 'text':
@@ -144,7 +144,7 @@ export class Builder {
       case 'flag':
         if (/^(true|1|yes|on)$/i.test(text)) return true;
         if (/^(false|0|no|off)$/i.test(text)) return false;
-        throw this.bad(line, `${label} is "${text}"; give true or false`);
+        throw this.bad(line, `${label} is "${text}"; give true or false${commentAdvice(text)}`);
       default: {
         const max = kind === 'milliseconds' ? MAX_TIMEOUT_MS : 1_000_000_000;
         if (/^\d{1,10}$/.test(text) && Number(text) <= max) return Number(text);
@@ -204,6 +204,9 @@ export class Builder {
     return new AmfConfigurationError(this.file, line, problem);
   }
 }
+
+const commentAdvice = (text: string): string =>
+  /#|\/\//.test(text) ? ', and put the comment on a line of its own' : '';
 
 /** Variables that are written as settings. The reader of sections takes one called `name` for the name of its section. */
 function linesOf({ name, entries = [] }: Entry): string[] {

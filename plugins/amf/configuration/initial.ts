@@ -1,7 +1,7 @@
 import type { Files, PluginSettings } from 'chorale/sdk/engine';
 import { checkConfiguration } from './index.js';
+import { portableText } from './portable.js';
 import { hasSection } from './sections.js';
-import { withHostsOfNodes } from './text.js';
 
 /** Environment variables that name the file: openais's code uses one, its manual the other. */
 const VARIABLES = ['COROSYNC_AMF_CONFIG_FILE', 'OPENAIS_AMF_CONFIG_FILE'];
@@ -17,7 +17,7 @@ export function readInitial(
   try {
     for (const file of named === undefined ? DEFAULT_FILES : [named]) {
       const text = files.read(file);
-      if (text !== undefined) return { file, text: withHostsOfNodes(text) };
+      if (text !== undefined) return { file, text: portableText(text) };
     }
     if (named !== undefined) throw new Error('there is no such file');
     const own = files.configuration === '' ? undefined : files.read(files.configuration);

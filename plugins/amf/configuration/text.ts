@@ -8,12 +8,6 @@ export function formatOf(text: string): 'amf.conf' | 'json' | 'sections' {
   return AMF_CONF.test(text) ? 'amf.conf' : JSON_START.test(text) ? 'json' : 'sections';
 }
 
-/** In openais 0.80, a node has the name of its host. The members' parsers need the host as an attribute. */
-export function withHostsOfNodes(text: string): string {
-  if (formatOf(text) !== 'amf.conf' || /^[ \t]*saAmfNodeClmNode/m.test(text)) return text;
-  return text.replace(/^[ \t]*safAmfNode[ \t]*=[ \t]*([^\s{]+)[ \t]*\{/gm, '$&\nsaAmfNodeClmNode = $1');
-}
-
 /** False if the text is certain not to have `"nodes": "*"`. */
 export function mayUseAllNodes(text: string): boolean {
   return ALL_NODES_SETTING.test(text);

@@ -20,6 +20,8 @@ export interface HealthCheckDependencies {
   readonly clock: Clock;
   /** Clients are blocked by synchronization, so a late response is not their fault. */
   isWaiting(): boolean;
+  /** The timeouts of the termination apply instead, because a program with one thread cannot answer meanwhile. */
+  isTerminating(component: string): boolean;
   ask(owner: OwnerId, callback: Partial<Callback>): void;
   failed(component: string, recovery: number, cause: string): void;
 }
@@ -82,7 +84,7 @@ export class HealthChecks {
   private due(check: Check): void {
     const { clock } = this.dependencies;
     const { request, configuration, timer } = check;
-    if (this.dependencies.isWaiting()) {
+    if (this.dependencies.isWaiting() || this.dependencies.isTerminating(request.component)) {
       timer.start(configuration.period);
       return;
     }
@@ -108,7 +110,8 @@ export class HealthChecks {
   /** The check continues, because the recovery may leave the program running. */
   private fail({ request, timer, configuration }: Check, cause: string): void {
     timer.start(configuration.period);
-    this.dependencies.failed(request.component, request.recovery, cause);
+    const { component, recovery } = request;
+    if (!this.dependencies.isTerminating(component)) this.dependencies.failed(component, recovery, cause);
   }
 
   private remove({ request, timer }: Check): void {

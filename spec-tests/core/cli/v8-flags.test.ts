@@ -38,3 +38,14 @@ describe("V8's memory for a daemon's new objects", function () {
     expect(full).to.be.at.most(1);
   });
 });
+
+describe("the heap limit of a daemon's thread", () => {
+  it('holds beside --max-old-space-size, which the daemon keeps', function () {
+    this.timeout(20_000);
+    const file = fileURLToPath(new URL('heap-limits.ts', import.meta.url));
+    const env = { ...process.env, NODE_OPTIONS: '--max-old-space-size=3000' };
+    const [own, thread] = JSON.parse(execFileSync(process.execPath, programFile(file), { encoding: 'utf8', env })) as number[];
+    expect(own).to.be.within(3000 * MIB, 3300 * MIB);
+    expect(thread).to.be.within(64 * MIB, 300 * MIB);
+  });
+});

@@ -34,6 +34,10 @@ describe('AMF: the arguments of "add"', () => {
   ])
     it(`refuses "op${words}"`, () => void expect(() => stack(`@a op${words}`)).to.throw('"op'));
 
+  it('refuses white space around a value, which the configuration would drop', () => {
+    expect(() => stackOf(['ocf:heartbeat:a', 'prefix=> '], [])).to.throw('prefix cannot begin or end with white space');
+  });
+
   it('gives names that are distinct within 16 characters', () => {
     const first = withShortNames('a-b', stack('@c @iSCSILogicalUnit @iSCSILogicalUnit @c++'), []);
     const names = [...first, ...withShortNames('a', stack('@b-c'), first)].map(({ instance }) => instance);

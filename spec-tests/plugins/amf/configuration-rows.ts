@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { readConfiguration } from '../../../plugins/amf/configuration/index.js';
 import { readInitial } from '../../../plugins/amf/configuration/initial.js';
+import { portableText } from '../../../plugins/amf/configuration/portable.js';
 import { AmfCluster } from './cluster.js';
 import type { ConformanceTable } from '../ais/rows.js';
 
@@ -133,6 +134,19 @@ export function configurationRows(table: ConformanceTable): void {
     ] as const) {
       expect(complaint(changed(word, wrong))).to.match(/^amf.conf:\d+: .*give /);
     }
+  });
+  it('takes a timeout of 0 for the default, as openais does', () => {
+    const names = ['Instantiate', 'Terminate', 'Cleanup', 'TerminateCallback', 'CSISetCallback', 'CSIRmvCallback'];
+    const zeros = names.map((name) => `\nsaAmfComp${name}Timeout=0`).join('');
+    expect(read(portableText(changed('= sa_aware', `= sa_aware${zeros}`)))).to.deep.equal(read());
+    expect(read(portableText(changed('= 9000', '= 0'))).startupTimeout).to.equal(5000);
+  });
+  it('takes comments after numbers and closing braces, and the last of two settings, as openais does', () => {
+    const commented = changed(/(= \d+|\})$/gm, '$1 # checked').replace('= alder', '= oak\nsaAmfNodeClmNode = alder');
+    expect(read(portableText(commented))).to.deep.equal(read());
+    expect(portableText(LIBRARY)).to.equal(LIBRARY);
+    for (const line of ['safAmfNode = north {', '= sa_aware', 'saAmfCompCsTypes {'])
+      expect(complaint(portableText(changed(line, `${line} # checked`)))).to.contain('comment on a line of its own');
   });
   table.row('AMF-CONF-05', 'timeouts that are not given', () => {
     const [component] = read().applications[0]!.groups[0]!.units[0]!.components;

@@ -4,6 +4,7 @@ import { EventPorts } from '../../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../../core/daemon/capabilities/local-processes.js';
 import { ProcessHelper } from '../../../core/daemon/process-helper/helper.js';
 import {
+  AdminOperation,
   HealthCheckInvocation,
   PmErrors,
   PmStopQualifier,
@@ -12,7 +13,7 @@ import {
 } from '../../../plugins/amf/index.js';
 import { Monitors } from '../../../plugins/amf/node/monitors.js';
 import { EngineUser } from '../../core/daemon/engine-user.js';
-import { AmfCluster, component } from './cluster.js';
+import { AmfCluster, component, unit } from './cluster.js';
 import type { ComponentProgram } from './machine.js';
 import type { ConformanceTable } from '../ais/rows.js';
 
@@ -40,6 +41,21 @@ export function monitoringRows(table: ConformanceTable): void {
     expect(first!.arguments.slice(0, 2)).to.deep.equal([C1, 'k']);
     expect(at.process('C1')).to.equal(one);
   });
+  for (const type of [AMF_INVOKED, COMPONENT_INVOKED])
+    it(`leaves a terminating component its time, with a health check of type ${type}`, async () => {
+      const healthChecks = { k: { period: 300, maxDuration: 100 } };
+      const at = await AmfCluster.of({ component: { healthChecks, terminateCallbackTimeout: 5000 } });
+      const one = at.process('C1');
+      await at.administer(AdminOperation.LOCK, unit('U1'));
+      one.delayMs = () => 2000;
+      expect(await start(at, one.amf, type)).to.equal('OK');
+      const answered: string[] = [];
+      one.answers = (callback) => (answered.push(callback), 'OK');
+      await at.administer(AdminOperation.LOCK_INSTANTIATION, unit('U1'));
+      await at.quiet(2500);
+      expect(answered).to.deep.equal(['componentTerminate']);
+      expect(await at.unit('U1')).to.include({ presence: 'UNINSTANTIATED', operational: 'ENABLED' });
+    });
   table.row(['AMF-HC-02', 'AMF-HC-11', 'AMF-HC-18'], 'a component that tells by itself', async () => {
     const at = await AmfCluster.of();
     const one = at.process('C1');

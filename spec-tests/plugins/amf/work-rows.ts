@@ -201,6 +201,7 @@ function quiescingRows(table: ConformanceTable): void {
       const complete = (invocation: bigint, result: unknown = 'OK'): Promise<string> =>
         at.outcome(() => one.amf.csiQuiescingComplete(invocation, result as never));
       expect((await at.unit('U2')).assignments[0]!.ha).to.equal('STANDBY');
+      expect(await at.ais.settled(one.amf.haStateGet(C1, X1))).to.equal(QUIESCING);
       const other = sets(at.process('C1', 'U2')).at(-1)!.invocation;
       expect([await complete(other), await complete(0n), await complete(999n)]).to.deep.equal(
         Array(3).fill('INVALID_PARAM'),

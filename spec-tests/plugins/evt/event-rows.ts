@@ -120,12 +120,16 @@ export function eventRows(table: ConformanceTable): void {
     });
     expect(publishTime > 0n).to.equal(true);
     expect(await all.ais.outcome(() => event.attributesSet(PLAIN))).to.equal('ACCESS');
-    expect(await all.ais.outcome(() => event.publish())).to.equal('ACCESS');
     const again = allocated(channel, { patterns: ['x'] });
     const newId = await all.ais.settled(again.publish());
     expect(again.attributesGet().eventId).to.equal(newId);
     await all.ais.quiet();
     expect(process.delivered[1]!.event.attributesGet().publishTime).to.equal(again.attributesGet().publishTime);
+    const forwardedId = await all.ais.settled(event.publish('forwarded'));
+    await all.ais.quiet();
+    const forwarded = process.delivered[2]!.event;
+    expect(forwarded.attributesGet()).to.deep.include({ patterns: others.patterns, priority: 1, eventId: forwardedId });
+    expect(text(forwarded.dataGet())).to.equal('forwarded');
   });
   table.row(['EVT-ALLOC-18', 'EVT-ALLOC-25', 'EVT-PUB-10', 'EVT-DATA-08'], 'freed and wild events', async () => {
     const { all, of, c } = await listeners(1);

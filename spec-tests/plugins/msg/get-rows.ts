@@ -160,6 +160,15 @@ export function getRows(table: ConformanceTable): void {
     expect(calls.map(({ outcome }) => outcome)).to.deep.equal(['LIBRARY', 'LIBRARY']);
   });
   table.row('MSG-GET-23', 'many messages, one get a callback', () => pollInCallbacks({}));
+  it('calls back for every message that the queue has when it is opened', async () => {
+    const { all, a, queue } = await withQueue(0);
+    for (let i = 0; i < 200; i++) a.msg.messageSendAsync(1n, 'Q', text('x'), 0);
+    await all.ais.quiet(500);
+    await all.ais.settled(queue.close());
+    await all.ais.settled(a.msg.queueOpen('Q', null, RECEIVE_CALLBACK, SA_TIME_END));
+    await all.ais.quiet(500);
+    expect(a.received).to.have.length(200);
+  });
   it('gives every poll a message, also when the daemon answers them in different turns', () =>
     pollInCallbacks({ stepsPerTurn: () => 5 }));
 }
@@ -172,9 +181,9 @@ async function pollInCallbacks(options: { stepsPerTurn?: () => number }): Promis
     if (i % 100 === 0) await all.ais.quiet(20);
   }
   await all.ais.quiet(500);
-  expect(a.received.length, 'no more are under way than a reader may have before it').to.equal(64);
-  a.onReceived = () => void queue.messageGet(0n).then(() => got++);
-  for (let i = 0; i < 64; i++) a.onReceived(queue);
+  expect(a.received).to.have.length(200);
+  for (let i = 0; i < 200; i++) void queue.messageGet(0n).then(() => got++);
   await all.ais.quiet(2000);
   expect(got).to.equal(200);
+  expect(a.received).to.have.length(200);
 }

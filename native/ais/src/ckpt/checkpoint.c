@@ -113,7 +113,7 @@ SaAisErrorT saCkptCheckpointSynchronize(SaCkptCheckpointHandleT checkpointHandle
     ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, checkpointHandle));
     TRY(check_synchronize(checkpoint));
     struct ckpt_handle_request request = {checkpoint->object.number};
-    return session_call(checkpoint->object.session, &CKPT_SYNCHRONIZE, &request, timeout, NULL, NULL);
+    return session_call(checkpoint->object.session, &CKPT_SYNCHRONIZE, &request, lenient_nonzero_timeout(timeout), NULL, NULL);
 }
 
 static void synchronize_run(struct callback *callback) {

@@ -43,7 +43,7 @@ SaAisErrorT saClmClusterNodeGet(SaClmHandleT clmHandle, SaClmNodeIdT nodeId, SaT
     struct clm_node_request request = {nodeId};
     /* OpenSAF treats 0 as its default timeout, and returns a different error for a node that is not a member. */
     if (!AIS_OPENAIS && timeout == 0) timeout = 10 * SA_TIME_ONE_SECOND;
-    SaAisErrorT error = session_call(session, &CLM_NODE_GET, &request, timeout, arrived, clusterNode);
+    SaAisErrorT error = session_call(session, &CLM_NODE_GET, &request, lenient_nonzero_timeout(timeout), arrived, clusterNode);
     if (!AIS_OPENAIS && error == SA_AIS_ERR_INVALID_PARAM && timeout > 0) error = SA_AIS_ERR_NOT_EXIST;
     return error;
 }

@@ -165,7 +165,6 @@ SaAisErrorT saEvtEventPublish(SaEvtEventHandleT eventHandle, const void *eventDa
     if (eventDataSize > SA_EVT_DATA_MAX_LEN) return SA_AIS_ERR_TOO_BIG;
     ENTER(struct event *event, object_enter(&EVENT, eventHandle));
     struct session *session = event->object.session;
-    if (event->is_delivered) return SA_AIS_ERR_ACCESS;
     TRY(object_allows(event->object.parent, SA_EVT_CHANNEL_PUBLISHER));
     const struct evt_published_event *content = &event->content;
     struct evt_publish_request request = {

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { convertConfig } from '../../../../core/daemon/config/convert/convert.js';
 import { loadConfig } from '../../../../core/daemon/config/load.js';
 import { readConfiguration } from '../../../../plugins/amf/configuration/index.js';
-import { withHostsOfNodes } from '../../../../plugins/amf/configuration/text.js';
+import { portableText } from '../../../../plugins/amf/configuration/portable.js';
 import { conf, fakeHost } from './host.js';
 
 const block = (name: string, ...lines: string[]): string => `${name} {\n${lines.join('\n')}\n}\n`;
@@ -171,8 +171,8 @@ describe('the files of openais and Corosync 1', () => {
 
   it('may have an amf.conf that names its nodes after their hosts', () => {
     const node = block('safAmfNode = n2', 'saAmfNodeSuFailOverProb=9', 'saAmfNodeSuFailoverMax=1');
-    const text = withHostsOfNodes(block('safAmfCluster = shop', 'saAmfClusterStartupTimeout=9', node));
+    const text = portableText(block('safAmfCluster = shop', 'saAmfClusterStartupTimeout=9', node));
     expect(readConfiguration(text, 'amf.conf').nodes[0]!.host).to.equal('n2');
-    expect(withHostsOfNodes(text)).to.equal(text);
+    expect(portableText(text)).to.equal(text);
   });
 });

@@ -109,6 +109,7 @@ describe('libconfdb and libevs', function () {
       ...[
         'runtime/totem/pg/mrp/srp/operational_entered has type 5',
         'runtime/totem/pg/mrp/srp/members/1/status=joined',
+        'runtime/connections/active has type 5',
       ],
       'cman_private/COROSYNC_DEFAULT_CONFIG_IFACE=xmlconfig:cmanpreconfig',
       `cman_private/COROSYNC_CLUSTER_CONFIG_FILE=${cluster.configFile(1)}`,
@@ -153,7 +154,15 @@ describe('libconfdb and libevs', function () {
   it('libconfdb tracks changes and reloads', async () => {
     configure(2);
     expect(await linesOf('track')).to.deep.equal([
-      ...['created child', 'destroyed child', 'created child', '0 child/key=one', 'destroyed child'],
+      ...[
+        'created child',
+        'destroyed child',
+        'created child',
+        '0 child/key=1',
+        '0 child/key=1',
+        '0 child/key=2',
+        'destroyed child',
+      ],
       ...['reload 0', '1 cluster/config_version=2', 'reload 1', 'reload 0', 'reload 2'],
     ]);
   });

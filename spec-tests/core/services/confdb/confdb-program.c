@@ -55,7 +55,7 @@ static void change_keys(hdb_handle_t object) {
     void *result = NULL;
     OK(confdb_key_create(db, object, NAME("a b.c"), NAME("one")));
     OK(confdb_key_create(db, object, NAME("large"), large, sizeof large));
-    OK(confdb_key_create(db, object, NAME("a b.c"), NAME("two")));
+    OK(confdb_key_create(db, object, "a b.c", sizeof "a b.c", NAME("two")));
     OK(confdb_key_iter_start(db, object));
     OK(confdb_key_iter(db, object, key, &key_length, value, &length));
     CHECK(strcmp(key, "a b.c") == 0 && key_length == 5 && length == 3 && memcmp(value, "two", 3) == 0);
@@ -103,14 +103,6 @@ static void change_settings(void) {
     OK(confdb_object_create(db, ROOT, NAME("cman_private"), &variables));
     OK(confdb_key_create_typed(db, variables, "COROSYNC_LDAP_BINDPWD", NAME("sesame"), CONFDB_VALUETYPE_STRING));
     print_keys(find(ROOT, "cman_private"), "");
-
-    /* For this object, a program need not initialize this pointer. */
-    char key[256];
-    void *value = (void *)1;
-    size_t length;
-    confdb_value_types_t type;
-    OK(confdb_key_iter_start(db, variables));
-    while (confdb_key_iter_typed2(db, variables, key, &value, &length, &type) == CS_OK) free(value);
 }
 
 static void created(confdb_handle_t handle, hdb_handle_t object, hdb_handle_t parent, const void *name, size_t length) {
@@ -138,7 +130,7 @@ static void track(void) {
     for (unsigned depth = CONFDB_TRACK_DEPTH_ONE; depth <= CONFDB_TRACK_DEPTH_RECURSIVE; depth++) {
         OK(confdb_track_changes(db, tracked, depth));
         OK(confdb_object_create(db, tracked, NAME("child"), &child));
-        OK(confdb_key_create(db, child, NAME("key"), NAME("one")));
+        for (const char *value = "112"; *value != 0; value++) OK(confdb_key_create(db, child, NAME("key"), value, 1));
         OK(confdb_object_destroy(db, child));
         OK(confdb_stop_track_changes(db));
     }

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/mman.h>
 #include <sys/select.h>
 #include <sys/time.h>
 #include <sys/wait.h>
@@ -116,7 +117,7 @@ static void stopped(void) {
     say("clm", saClmInitialize(&clm, NULL, &version));
     await_test("stop the daemon");
     say("lock", lock(&id, 50 * SA_TIME_ONE_MILLISECOND));
-    say("node", saClmClusterNodeGet(clm, SA_CLM_LOCAL_NODE_ID, 50 * SA_TIME_ONE_MILLISECOND, &node));
+    say("node", saClmClusterNodeGet(clm, SA_CLM_LOCAL_NODE_ID, 0, &node));
     say("dispatch", saClmDispatch(clm, SA_DISPATCH_ALL));
     await_test("continue the daemon");
     say("node", saClmClusterNodeGet(clm, SA_CLM_LOCAL_NODE_ID, PATIENCE, &node));
@@ -301,12 +302,57 @@ static void forked(void) {
     say("finalize", saLckFinalize(lck));
 }
 
+/* ---- Forked workers use their parent's handles at once ---- */
+
+enum { WORKERS = 4, ROUNDS = 40 };
+
+/* Each worker in turn holds the lock, while the others wait for it on the same connection. Returns the number of failures. */
+static int work(SaClmHandleT membership, SaLckResourceHandleT resource, int worker, volatile int *holder) {
+    int failures = 0;
+    for (int round = 0; round < ROUNDS; round++) {
+        SaLckLockIdT lock;
+        SaLckLockStatusT status;
+        SaClmClusterNodeT node;
+        failures += saLckResourceLock(resource, &lock, SA_LCK_EX_LOCK_MODE, 0, 0, PATIENCE, &status) != SA_AIS_OK;
+        *holder = worker;
+        failures += saClmClusterNodeGet(membership, 1, 10, &node) != SA_AIS_OK || *holder != worker;
+        failures += saLckResourceUnlock(lock, 10) != SA_AIS_OK;
+        failures += saClmClusterNodeGet(membership, 100 + worker, 10, &node) != SA_AIS_ERR_INVALID_PARAM;
+    }
+    return failures;
+}
+
+static void *dispatch_membership(void *membership) {
+    saClmDispatch(*(SaClmHandleT *)membership, SA_DISPATCH_BLOCKING);
+    return NULL;
+}
+
+static void workers(void) {
+    SaClmHandleT membership;
+    SaLckResourceHandleT resource;
+    SaNameT shared = name("workers");
+    pthread_t dispatcher;
+    int *holder = mmap(NULL, sizeof *holder, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    saClmInitialize(&membership, NULL, &(SaVersionT){'B', 1, 1});
+    saLckInitialize(&lck, NULL, &(SaVersionT){'B', 1, 1});
+    say("open", saLckResourceOpen(lck, &shared, SA_LCK_RESOURCE_CREATE, 10, &resource));
+    pthread_create(&dispatcher, NULL, dispatch_membership, &membership);
+    for (int worker = 0; worker < WORKERS; worker++) {
+        if (fork() != 0) continue;
+        alarm(30);
+        _exit(work(membership, resource, worker, holder) > 0);
+    }
+    for (int status; wait(&status) > 0;) say("worker", status);
+    say("finalize", saClmFinalize(membership));
+    pthread_join(dispatcher, NULL);
+}
+
 int main(int count, char **words) {
     static const struct {
         const char *name;
         void (*run)(void);
     } programs[] = {{"lost", lost}, {"stopped", stopped}, {"interrupted", interrupted}, {"crowded", crowded},
-                  {"cancelled", cancelled}, {"selected", selected}, {"forked", forked}};
+                  {"cancelled", cancelled}, {"selected", selected}, {"forked", forked}, {"workers", workers}};
     for (size_t i = 0; count == 2 && i < sizeof programs / sizeof programs[0]; i++) {
         if (strcmp(words[1], programs[i].name) == 0) programs[i].run();
     }

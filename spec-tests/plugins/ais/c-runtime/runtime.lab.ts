@@ -86,6 +86,12 @@ describe('programs with the C libraries', function () {
     await program.ended();
   });
 
+  it('serve forked workers that call at once, with timeouts that openais ignores', async () => {
+    const program = begin('workers');
+    await program.does(['open', OK], ['worker', 0], ['worker', 0], ['worker', 0], ['worker', 0], ['finalize', OK]);
+    await program.ended();
+  });
+
   it('are interrupted by signals without noticing', async () => {
     const program = begin('interrupted');
     await program.does(['open', OK], ['locks', OK], ['lock', OK]);

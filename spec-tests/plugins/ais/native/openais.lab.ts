@@ -47,7 +47,7 @@ describe('the C libraries for openais’s programs', () => {
       const locks = await lck.process();
       const msg = await MsgCluster.of();
       const messages = await msg.process();
-      for (const timeout of [0n, -1n]) {
+      for (const timeout of [0n, -1n, 10n]) {
         expect(await checkpoints.tryOpen('C', A1, RWC, timeout)).to.equal('OK');
         expect(await lck.ais.outcome(() => locks.lck.resourceOpen('R', CREATE, timeout))).to.equal('OK');
         expect(await msg.ais.outcome(() => messages.msg.queueOpen(`Q${timeout}`, attributes(), 1, timeout))).to.equal('OK');

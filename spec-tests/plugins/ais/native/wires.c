@@ -9,6 +9,7 @@
 
 #include "frames.h"
 #include "runtime.h"
+#include "siblings.h"
 #include "turns.h"
 #include "wire.h"
 
@@ -248,7 +249,7 @@ uint32_t counter_start = UINT32_MAX - 2;
 /* Stands in for the calls that bring the counters of a library handle back to their start. */
 int rewind_counters(SaUint64T handle) {
     ENTER(struct session *session, object_enter(&SESSION, handle));
-    session->last_call = session->last_number = counter_start;
+    siblings_count_from(session->siblings, counter_start);
     session->free_calls = 0;
     return SA_AIS_OK;
 }

@@ -158,8 +158,8 @@ for (const type of ['shm', 'socket'] as const) {
       const sendOne = (): void => connection.send(requestMessage(Request.MULTICAST, u32s(1)));
       sendOne();
       expect(connection.goesOut!()).to.equal(undefined);
-      for (const end of [() => (fixture.server.synchronizing = false), () => connection.close()]) {
-        fixture.server.synchronizing = true;
+      for (const end of [() => (fixture.isFull = false), () => connection.close()]) {
+        fixture.isFull = true;
         sendOne();
         const goesOut = connection.goesOut!();
         expect(goesOut).to.be.a('promise');
@@ -171,7 +171,7 @@ for (const type of ['shm', 'socket'] as const) {
 
     it('holds messages back while the service takes none, and loses none', async () => {
       const connection = await connect();
-      fixture.server.synchronizing = true;
+      fixture.isFull = true;
       let full = 0;
       const COUNT = 3000;
       const big = new Uint8Array(5000);
@@ -190,7 +190,7 @@ for (const type of ['shm', 'socket'] as const) {
       })();
       await new Promise((resolve) => setTimeout(resolve, 20));
       expect(fixture.cpg.multicasts).to.deep.equal([]);
-      fixture.server.synchronizing = false;
+      fixture.isFull = false;
       await sending;
       await echo(connection, u32s(1));
       expect(full).to.be.greaterThan(0);

@@ -42,13 +42,13 @@ describe('a client that exits while its multicasts wait for the ring', () => {
     expect(fixture.cpg.multicasts).to.deep.equal(numbers(5000));
   });
 
-  it('stays through a synchronization that has begun before its first was read', async () => {
+  it('stays while a send queue is full that has filled before its first was read', async () => {
     const client = await RawClient.connect(fixture.name());
     for (const i of numbers(10)) client.send(Request.MULTICAST, u32s(i));
-    fixture.server.synchronizing = true;
+    fixture.isFull = true;
     client.close();
     await eventually('the hang-up', () => fixture.hub.exiting.size > 0);
-    fixture.server.synchronizing = false;
+    fixture.isFull = false;
     await recover();
     expect(fixture.cpg.multicasts).to.deep.equal(numbers(10));
   });
@@ -83,16 +83,16 @@ describe('a client that exits while its multicasts wait for the ring', () => {
         connection.send(requestMessage(Request.MULTICAST, u32s(number)));
         return accepted(connection, undefined).catch((error: unknown) => error);
       };
-      fixture.server.synchronizing = true;
+      fixture.isFull = true;
       const waiting = [send(0), send(1), send(2)];
-      fixture.server.synchronizing = false;
+      fixture.isFull = false;
       expect(await Promise.all(waiting)).to.deep.equal([undefined, undefined, undefined]);
-      fixture.server.synchronizing = true;
+      fixture.isFull = true;
       const late = send(3);
       connection.close();
       expect(await late).to.be.instanceOf(CsError);
       await eventually('the hang-up', () => fixture.hub.exiting.size > 0);
-      fixture.server.synchronizing = false;
+      fixture.isFull = false;
       await recover();
       expect(fixture.cpg.multicasts).to.deep.equal([0, 1, 2]);
     });

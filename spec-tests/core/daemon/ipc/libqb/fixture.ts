@@ -133,6 +133,12 @@ export class Fixture {
     return this.services[0]!;
   }
 
+  /** Fills or empties the send queue. While it is full, the server reads no request. */
+  set isFull(value: boolean) {
+    this.ring.used = value ? 100 : 0;
+    this.server['updateLevel']();
+  }
+
   name(service = 'cpg'): string {
     return `${this.prefix}.${service}`;
   }

@@ -227,17 +227,34 @@ describe("libqb's server", function () {
     for (let i = 0; i < 2000; i++) expect(u32(await small.event(), 24)).to.equal(i);
   });
 
-  it('tells clients to wait during synchronization, votequorum excepted, and reads no request of them (5, 10.6)', async () => {
-    const [cpg, votequorum] = [await connect(), await connect('votequorum')];
-    fixture.server.synchronizing = true;
-    expect([cpg.requests.flowControl, votequorum.requests.flowControl]).to.deep.equal([2, 0]);
+  it('tells clients to wait during synchronization, except those that a quorum device needs or whose multicasts wait', () => {
+    const rate = new RateControl();
+    rate.synchronizing = true;
+    const services = ['cfg', 'quorum', 'votequorum', 'cmap', 'cpg', 'evs'];
+    expect(services.map((service) => rate.valueFor(service))).to.deep.equal([2, 2, 0, 0, 0, 0]);
+  });
+
+  it('accepts a multicast during synchronization, and sends it afterwards', async () => {
+    const client = await connect();
+    fixture.server.synchronizing = fixture.ring.synchronizing = true;
+    expect(client.requests.flowControl).to.equal(0);
+    client.send(Request.MULTICAST, u32s(1));
+    await client.until('it to wait', () => fixture.server.status[0]!.requests === 1);
+    expect(fixture.cpg.multicasts).to.deep.equal([]);
+    fixture.server.synchronizing = fixture.ring.synchronizing = false;
+    fixture.ring.token();
+    await client.until('it to go', () => fixture.cpg.multicasts.length === 1);
+  });
+
+  it('reads no request of clients that it has told to wait (5, 10.6)', async () => {
+    const cpg = await connect();
+    fixture.isFull = true;
+    expect(cpg.requests.flowControl).to.equal(2);
     cpg.send(Request.ECHO, u32s(1));
-    votequorum.send(Request.ECHO, u32s(2));
-    expect(u32(await votequorum.response(), 24)).to.equal(2);
-    expect(cpg.takeResponse()).to.equal(undefined);
     const late = await connect();
     expect(late.requests.flowControl, 'learns it at the next change').to.equal(0);
-    fixture.server.synchronizing = false;
+    expect(cpg.takeResponse()).to.equal(undefined);
+    fixture.isFull = false;
     expect(cpg.requests.flowControl).to.equal(0);
     expect(u32(await cpg.response(), 24)).to.equal(1);
   });
@@ -310,16 +327,16 @@ describe("libqb's server", function () {
     expect(counts).to.deep.equal([3]);
   });
 
-  it('lets a kept multicast go when the ring has got room during synchronization, after it', async () => {
+  it('lets a kept multicast go when the ring has got room while its client was told to wait, after that', async () => {
     const client = await connect();
     fixture.ring.room = false;
     client.send(Request.MULTICAST, u32s(1));
     await client.until('it to wait', () => fixture.server.status[0]!.requests === 1);
-    fixture.server.synchronizing = true;
+    fixture.isFull = true;
     fixture.ring.room = true;
     fixture.ring.token();
     expect(fixture.cpg.multicasts).to.deep.equal([]);
-    fixture.server.synchronizing = false;
+    fixture.isFull = false;
     await client.until('it to go', () => fixture.cpg.multicasts.length === 1);
   });
 

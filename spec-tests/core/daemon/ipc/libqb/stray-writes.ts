@@ -110,11 +110,11 @@ async function daemonWrites(): Promise<object> {
       () => ((settled = true), ended++),
     );
     // Nothing is read meanwhile: the client waits.
-    server.synchronizing = true;
+    fixture.isFull = true;
     write(rings, target);
     for (let turn = 0; turn < 3; turn++) await soon();
     write(rings, target);
-    server.synchronizing = false;
+    fixture.isFull = false;
     fixture.cpg.clients[0]?.event([new Uint8Array(40)]);
     for (let turn = 0; turn < 30 && !settled; turn++) await soon();
     if (settled && server.status.length > 0 && words % 16 !== 0) continue;
