@@ -91,7 +91,7 @@ export const LOG_FORMAT = directivesOf('logging', {
     default: 'off',
     meaning: 'Source file and line in each line.',
     status: 'ignored',
-    note: 'Chorale does not log source locations.',
+    note: 'Chorale does not log source locations; remove it.',
     harmless: ['off'],
   },
   function_name: {
@@ -99,7 +99,7 @@ export const LOG_FORMAT = directivesOf('logging', {
     default: 'off',
     meaning: 'Name of the function in each line.',
     status: 'ignored',
-    note: 'Chorale does not log source locations.',
+    note: 'Chorale does not log source locations; remove it.',
     harmless: ['off'],
   },
   blackbox: {

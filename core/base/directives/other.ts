@@ -227,6 +227,14 @@ export const OTHER_DIRECTIVES = tableOf([
       note: 'It has no effect in the file, as in Corosync. Set it with corosync-cmapctl, or remove it.',
     },
   }),
+  ...directivesOf('qb', {
+    ipc_type: {
+      default: '-',
+      meaning: 'The name of `system.qb_ipc_type` in Corosync 2.',
+      status: 'ignored',
+      note: 'Corosync 3 ignores it too; write "qb_ipc_type" in the system section.',
+    },
+  }),
   ...directivesOf('nozzle', {
     name: { ...nozzle, meaning: 'Name of a network device over knet.' },
     ipaddr: { ...nozzle, meaning: 'Address of the device.' },

@@ -1,7 +1,8 @@
 import { parseDscp } from './dscp.js';
 import { directivesOf } from './directive.js';
 
-const NO_RRP = 'Corosync 3 removed the redundant ring protocol (RRP) and ignores it too.';
+const NO_RRP =
+  'Corosync 3 removed the redundant ring protocol (RRP) and ignores it too; remove it, and use knet links.';
 
 const tuning = { type: 'u32', change: 'followed' } as const;
 const timer = { min: 30, max: 2147483647, zeroIsDefault: true, ...tuning } as const;

@@ -144,7 +144,7 @@ function addConfiguration(amf: Command, context: CommandContext): void {
       .description('Validates a configuration and reports an error with its line number.')
       .argument('<file>', 'openais\'s amf.conf, JSON, or a corosync.conf with a section "amf"'),
   ).action(async (file: string, json: JsonOption) => {
-    const { applications, nodes } = checkConfiguration(readText(file), file);
+    const { applications, nodes } = checkConfiguration(readText(file), file, (text) => io.err(`Warning: ${text}`));
     const groups = applications.flatMap((one) => one.groups);
     const units = groups.flatMap((one) => one.units);
     const counts = {

@@ -14,6 +14,11 @@ const WITHOUT_EFFECT = new Set([
   ...['clmCluster', 'external', 'works', 'path', 'commandTimeout', 'callbackTimeout'],
   ...AGENT_KEYS,
 ]);
+/** The remedies for those of them that ask for something unless they have their defaults. */
+const REMEDIES: Readonly<Record<string, string>> = {
+  clmCluster: 'remove it, because AMF runs on the cluster of its daemon',
+  external: 'remove it, and give the components outside of the cluster the category proxied',
+};
 /** These settings are left out while they have their defaults, so that the JSON is the same as on 0.7.0. */
 const OPTIONAL = new Map<string, unknown>([
   ['retry', false],
@@ -24,6 +29,8 @@ const OPTIONAL = new Map<string, unknown>([
 
 /** Builds the configuration from entries. With `strict`, the settings that openais requires must be present. */
 export class Builder {
+  /** They name the settings that have no effect. */
+  readonly warnings: string[] = [];
   /** The SUs generated from an SG's `nodes` share their components, which are built once. */
   private readonly components = new Map<Entry, Entity>();
   /** After a daemon's death its agents need up to this long to stop their resources. */
@@ -118,6 +125,8 @@ export class Builder {
       throw this.bad(line, `${of.name} "${name}" needs ${amf}`);
     }
     const { value, isJson, line: at } = found[0]!;
+    if (key in REMEDIES && this.read(directive, value!, at) !== initial)
+      this.warnings.push(`${this.file}:${at}: ${this.strict ? amf : key} has no effect: ${REMEDIES[key]}`);
     // Names have no spaces, so only the values of an attribute can be mistaken for a list.
     const isOneValue = isJson === true && of.name === 'attribute' && typeof value === 'string';
     return isOneValue ? [value] : this.read(directive, value!, at);
@@ -175,7 +184,12 @@ export class Builder {
     for (const key of ['instantiate', 'terminate', 'cleanup']) {
       const rest = entries.find((entry) => entry.key === `${key}${ARGUMENTS}`);
       const words = component[key] as string[];
-      if (rest !== undefined) words.push(...wordsOf(String(rest.value)));
+      if (rest === undefined) continue;
+      if (words.length > 0) words.push(...wordsOf(String(rest.value)));
+      else
+        this.warnings.push(
+          `${this.file}:${rest.line}: the ${key} command's ${ARGUMENTS} has no effect: add the command, or remove this line`,
+        );
     }
     for (const key of ['command', 'instantiate', 'terminate', 'cleanup']) {
       const words = component[key] as string[];

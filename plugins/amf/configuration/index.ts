@@ -26,16 +26,18 @@ export function readForNodes(text: string, file: string, nodes?: readonly string
 }
 
 /** Like `readConfiguration`, but also rejects mistakes that a daemon tolerates because a stored configuration may have them. */
-export function checkConfiguration(text: string, file: string): ClusterConfiguration {
-  const { configuration, reject } = read(text, file);
+export function checkConfiguration(text: string, file: string, warn?: (text: string) => void): ClusterConfiguration {
+  const { configuration, reject, warnings } = read(text, file);
   checkProxies(configuration, reject);
   if (formatOf(text) === 'sections') checkSingleSection(text, file);
+  for (const warning of warnings) warn?.(warning);
   return configuration;
 }
 
 interface Read {
   readonly configuration: ClusterConfiguration;
   readonly reject: Reject;
+  readonly warnings: readonly string[];
 }
 
 function read(text: string, file: string, nodes: readonly string[] = [ALL_NODES]): Read {
@@ -79,12 +81,13 @@ function parse(plain: string, file: string, nodes: readonly string[]): Read {
 }
 
 function made(name: string, line: number, entries: readonly Entry[], file: string, strict: boolean): Read {
-  const cluster = new Builder(file, strict).cluster(name, line, entries);
+  const builder = new Builder(file, strict);
+  const cluster = builder.cluster(name, line, entries);
   const reject: Reject = (names, problem) => {
     const place = placeOf(entries, names) ?? line;
     throw new AmfConfigurationError(file, place, `${names.join('/')}: ${problem}`);
   };
-  return { configuration: checked(cluster, reject), reject };
+  return { configuration: checked(cluster, reject), reject, warnings: builder.warnings };
 }
 
 /** The line of the entity with this path, or of its nearest ancestor that is in the file. */

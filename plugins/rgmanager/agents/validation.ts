@@ -21,7 +21,14 @@ const WITHOUT_EFFECT: Readonly<Record<string, string>> = {
   nfsrestart: 'use <nfsserver> in place of <nfsexport>, which stops the server before the unmount',
   krbhost: 'set the principal in /etc/nfs.conf',
   statdport: 'set the port in /etc/nfs.conf',
-  no_kill: 'a machine that does not shut down in time is destroyed',
+  no_kill: 'raise the timeout of its stop, because a machine that does not shut down in time is destroyed',
+  nfs_client_cache: 'remove it, because <nfsclient> resolves its target itself',
+  use_cache: 'remove it, because <nfsclient> resolves its target itself',
+  svcname: 'remove it, because no list of clients is cached',
+  family: 'remove it, because the address tells its family',
+  sleeptime: 'remove it, because the stop of an address does not wait',
+  disable_rdisc: 'remove it, because rdisc is never restarted',
+  use_findmnt: 'remove it, because mounts are read from the kernel',
 };
 
 /** Checks the values that Chorale translates itself. Other agents check their own. */
@@ -32,7 +39,7 @@ export function checkParameters({ element, type, values }: Definition, findings:
   if (kind === 'systemd' && !isUnit(values['name']!)) refuse('name', 'the name of a unit, such as nginx.service');
   // Agents put the name into file names.
   if (kind === 'ocf' && values['name']!.includes('/')) refuse('name', 'a name without a slash');
-  if (kind !== 'mapped' && !(kind === 'none' && element[0] === 'service')) return;
+  if (kind !== 'mapped' && !(kind === 'none' && ['service', 'nfsexport'].includes(element[0]))) return;
   const read = findings.values(element, values);
   FLAGS.forEach(read.flag);
   for (const name of ['file', 'mountpoint'])
@@ -49,8 +56,11 @@ export function checkParameters({ element, type, values }: Definition, findings:
     findings.warn(element, `${name} has no effect without rgmanager's own agent: ${remedy}`);
   for (const [name, remedy] of Object.entries(WITHOUT_EFFECT))
     if (name in values && flagOf(values[name]) !== false) warn(name, remedy);
-  if (read.choice('migrate', ['live', 'pause']) === 'pause') warn('migrate="pause"', 'migration is live');
-  if (flagOf(values['use_virsh']) === false) warn('use_virsh="0"', 'machines are managed through libvirt');
+  if (element[0] === 'nfsexport' && 'device' in element[1]) warn('device', 'remove it, because the path is exported');
+  if (element[0] === 'nfsclient' && 'service_name' in element[1]) warn('service_name', WITHOUT_EFFECT['svcname']!);
+  if (read.choice('migrate', ['live', 'pause']) === 'pause')
+    warn('migrate="pause"', 'remove it, because migration is live');
+  if (flagOf(values['use_virsh']) === false) warn('use_virsh="0"', 'define the machine in libvirt, and remove it');
 }
 
 function isAddress(text: string): boolean {

@@ -19,7 +19,7 @@ export const SECTIONS = ['failoverdomains', 'resources', 'resource-defaults', 'e
 
 const RM_ATTRIBUTES = [
   ...['disabled', 'status_poll_interval', 'status_child_max', 'agent_directory', 'ocf_root', 'fencing'],
-  ...['central_processing', 'transition_throttling', 'log_level', 'log_facility'],
+  ...['central_processing', 'transition_throttling', 'statusmax', 'log_level', 'log_facility'],
 ];
 /** The original's protocol has 64 bytes for a name and its terminator. */
 const MAX_NAME_BYTES = 63;
@@ -73,6 +73,9 @@ function settingsOf(rm: ClusterElement, findings: Findings): RmSettings {
   values.choice('fencing', ['yes', 'no']);
   if (values.flag('central_processing') === true)
     findings.warn(rm, 'central_processing has no effect: the built-in rules place services, and no S-Lang script runs');
+  if ('transition_throttling' in rm[1])
+    findings.warn(rm, 'transition_throttling has no effect: remove it, because no central event loop runs');
+  if ('statusmax' in rm[1]) findings.warn(rm, 'statusmax has no effect: write status_child_max');
   return {
     isDisabled: values.flag('disabled') ?? false,
     statusPollMs: isInRange ? pollMs : EMPTY_CONFIGURATION.statusPollMs,

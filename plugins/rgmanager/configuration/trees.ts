@@ -63,6 +63,11 @@ export class Trees {
     const isShared = this.places.get(id)!.length > 1;
     const subtree = this.subtreeOf(element, own, parent === undefined, isShared);
     const restartLimit = limitOf(own, '__max_restarts', '__restart_expire_time');
+    if (subtree === undefined && (own.count('__max_restarts') || own.timeMs('__restart_expire_time')))
+      this.findings.warn(
+        element,
+        'its limit of restarts has no effect without __independent_subtree: set max_restarts on the service',
+      );
     const failureLimit = limitOf(own, '__max_failures', '__failure_expire_time');
     const { start, stop } = orderOf(children, type.children ?? []);
     const isPolicy = (name: string): boolean => parent === undefined && POLICY_ATTRIBUTES.includes(name);
@@ -100,7 +105,7 @@ export class Trees {
   private subtreeOf(element: ClusterElement, own: Values, isTop: boolean, isShared: boolean): Resource['subtree'] {
     const value = own.choice('__independent_subtree', ['0', '1', '2', 'no', 'yes', 'non-critical']);
     if (value === undefined || value === '0' || value === 'no') return undefined;
-    if (isTop) return this.findings.warn(element, '__independent_subtree is ignored at the top of a tree');
+    if (isTop) return this.findings.warn(element, '__independent_subtree is ignored at the top of a tree: remove it');
     if (value === '1' || value === 'yes') return 'independent';
     if (!isShared) return 'non-critical';
     this.findings.warn(element, 'a resource with several references cannot be non-critical, and is only independent');

@@ -4,7 +4,8 @@ import { getHeapStatistics } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { setV8Flags } from '../../../core/daemon/process/v8-flags.js';
 
-const REPORT = "require('node:worker_threads').parentPort.postMessage(require('node:v8').getHeapStatistics().heap_size_limit);";
+const REPORT =
+  "require('node:worker_threads').parentPort.postMessage(require('node:v8').getHeapStatistics().heap_size_limit);";
 
 setV8Flags();
 const worker = new Worker(REPORT, { eval: true, execArgv: [], resourceLimits: { maxOldGenerationSizeMb: 64 } });

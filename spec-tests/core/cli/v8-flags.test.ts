@@ -44,7 +44,9 @@ describe("the heap limit of a daemon's thread", () => {
     this.timeout(20_000);
     const file = fileURLToPath(new URL('heap-limits.ts', import.meta.url));
     const env = { ...process.env, NODE_OPTIONS: '--max-old-space-size=3000' };
-    const [own, thread] = JSON.parse(execFileSync(process.execPath, programFile(file), { encoding: 'utf8', env })) as number[];
+    const [own, thread] = JSON.parse(
+      execFileSync(process.execPath, programFile(file), { encoding: 'utf8', env }),
+    ) as number[];
     expect(own).to.be.within(3000 * MIB, 3300 * MIB);
     expect(thread).to.be.within(64 * MIB, 300 * MIB);
   });

@@ -148,6 +148,11 @@ export function configurationRows(table: ConformanceTable): void {
     for (const line of ['safAmfNode = north {', '= sa_aware', 'saAmfCompCsTypes {'])
       expect(complaint(portableText(changed(line, `${line} # checked`)))).to.contain('comment on a line of its own');
   });
+  it('takes no argument for a command that is missing', () => {
+    const [component] = read(changed('= sa_aware', '= sa_aware\nsaAmfCompTerminateCmdArgv = now')).applications[0]!
+      .groups[0]!.units[0]!.components;
+    expect(component!.terminate).to.deep.equal([]);
+  });
   table.row('AMF-CONF-05', 'timeouts that are not given', () => {
     const [component] = read().applications[0]!.groups[0]!.units[0]!.components;
     const { instantiateTimeout, cleanupTimeout, setTimeout, terminateCallbackTimeout } = component!;

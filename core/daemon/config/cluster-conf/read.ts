@@ -1,6 +1,7 @@
 import { section, type Section } from '../directive-tree.js';
 import type { Environment } from '../environment.js';
 import type { Report } from '../errors.js';
+import { eventQueueKeys } from '../event-queue.js';
 import { checkClusterId } from './cluster-id.js';
 import { copied, keyed } from './copies.js';
 import { documentSections } from './document.js';
@@ -40,6 +41,7 @@ export async function clusterSectionsOn(host: Environment, written: ClusterEleme
     ...childrenOf(cluster, 'system').map((element) => copied(element)),
     ...childrenOf(cluster, 'ais').map((element) => copied(element)),
     ...services,
+    ...eventQueueSections(cluster),
     ...documentSections(written, cluster, report),
   ]);
 }
@@ -48,6 +50,11 @@ function checkRoot({ name, origin }: ClusterElement, report: Report): void {
   if (name === 'cluster') return;
   report.problem('parse', { origin, key: '' }, `a cluster.conf is one <cluster>, but this is <${name}>`);
   report.throwIfFailed();
+}
+
+function eventQueueSections(cluster: ClusterElement): Section[] {
+  const size = childrenOf(cluster, 'event')[0]?.attributes.get('delivery_queue_size');
+  return size === undefined ? [] : [section('evt', size.origin, eventQueueKeys(size))];
 }
 
 function uidGidSection({ origin, attributes }: ClusterElement): Section {

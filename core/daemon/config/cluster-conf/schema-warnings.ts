@@ -1,7 +1,8 @@
 import type { Section } from '../directive-tree.js';
-import type { Report } from '../errors.js';
+import type { Place, Report } from '../errors.js';
 import { nearest, normalizeName } from '../../../base/nearest.js';
 import { meantWord } from '../text/words.js';
+import { IN_CLUSTER_CONF, warningFor } from '../openais/without-effect.js';
 import type { ClusterElement } from './element.js';
 import { AGENT_RESOURCE, CLUSTER, RESOURCES, entryIn, rulesFrom, type ElementRule, type ValueRule } from './schema.js';
 import { loads } from './services.js';
@@ -19,16 +20,21 @@ export function warnOfSchemaViolations(cluster: ClusterElement, services: readon
 
 class SchemaCheck {
   private warnings = 0;
+  /** The settings without effect that have been reported. Tools write some of them for every node. */
+  private readonly reported = new Set<string>();
 
   constructor(private readonly report: Report) {}
 
   element(element: ClusterElement, rule: ElementRule): void {
     const isOwnLogging = element.name === 'logging_daemon' && element.attributes.get('name')?.value === 'corosync';
     if (!rule.hasDirectives && !isOwnLogging) this.attributes(element, rule);
+    for (const [key, { value, origin }] of element.attributes)
+      this.isWithoutEffect(`${element.name}.${key}`, { origin, key: `${element.name}/@${key}` }, value);
     const seen = new Set<string>();
     for (const child of element.children) {
       if (this.warnings >= MAX_WARNINGS) return;
       const { name, origin } = child;
+      if (this.isWithoutEffect(`${element.name}/${name}`, { origin, key: `${element.name}/${name}` })) continue;
       const inner = entryIn(rule.children, name) ?? this.otherElement(child, element.name, rule);
       if (inner === undefined) continue;
       if (seen.has(name) && !inner.repeats)
@@ -41,6 +47,14 @@ class SchemaCheck {
     }
   }
 
+  /** Warns of the setting if so. */
+  private isWithoutEffect(name: string, at: Place, value?: string): boolean {
+    const text = warningFor(IN_CLUSTER_CONF, name, value);
+    if (text !== undefined && !this.reported.has(name)) this.warn(at, text);
+    if (text !== undefined) this.reported.add(name);
+    return text !== undefined;
+  }
+
   private attributes({ name, attributes }: ClusterElement, rule: ElementRule): void {
     for (const [key, { value, origin }] of attributes) {
       if (this.warnings >= MAX_WARNINGS) return;
@@ -49,7 +63,11 @@ class SchemaCheck {
       if (known !== undefined) {
         const advice = valueAdvice(value, known);
         if (advice !== undefined) this.warn({ ...at, value }, advice);
-      } else if (!rule.hasParameters && !/^xml|:/.test(key)) {
+      } else if (
+        !rule.hasParameters &&
+        entryIn(IN_CLUSTER_CONF, `${name}.${key}`) === undefined &&
+        !/^xml|:/.test(key)
+      ) {
         // The value is not shown, because it could be a password.
         const advice = attributeAdvice(key, rule);
         // An installed agent may have more parameters than the built-in type of its name.

@@ -1,7 +1,7 @@
 import { assignment, section, type Assignment, type Section } from '../directive-tree.js';
-import { findDirective } from '../../../base/directives/index.js';
 import type { Report } from '../errors.js';
 import { parseInteger } from '../values.js';
+import { IN_CLUSTER_CONF } from '../openais/without-effect.js';
 import { chooseTransport } from './transport.js';
 import { keyed } from './copies.js';
 import { descendant, type Attribute, type ClusterElement } from './element.js';
@@ -12,10 +12,9 @@ const MAX_NAME_BYTES = 15;
 const TOKEN_MS = 10_000;
 const JOIN_MS = 60;
 
-/** Attributes of `<totem>` that are ignored or translated separately. */
-const NOT_COPIED = /^(?:version|nodeid|vsftype|transport|secauth|keyfile|key|crypto_accept|crypto_type)$/;
-
-const isOfRrp = (key: string): boolean => key.startsWith('rrp_') && findDirective(`totem.${key}`) !== undefined;
+/** Attributes of `<totem>` that are translated separately, or have no effect. */
+const isCopied = (key: string): boolean =>
+  !/^(?:transport|secauth|keyfile|key|rrp_mode)$/.test(key) && !Object.hasOwn(IN_CLUSTER_CONF, `totem.${key}`);
 
 /** The totem section: identity, transport and timeouts, as cman sets them. */
 export function totemSection(cluster: ClusterElement, nodes: readonly ClusterElement[], report: Report): Section {
@@ -36,7 +35,7 @@ export function totemSection(cluster: ClusterElement, nodes: readonly ClusterEle
     assignment('transport', choice.transport, cman?.attributes.get('transport')?.origin ?? origin),
     ...encryptionOf(cman, written, report),
     ...Object.entries(defaults).flatMap(([key, value]) => (written.has(key) ? [] : [assignment(key, value, origin)])),
-    ...[...written].flatMap(([key, attribute]) => (NOT_COPIED.test(key) || isOfRrp(key) ? [] : keyed(key, attribute))),
+    ...[...written].flatMap(([key, attribute]) => (isCopied(key) ? keyed(key, attribute) : [])),
     ...interfaceSections(cluster, nodes, choice),
   ]);
 }

@@ -5,8 +5,8 @@ import { collect } from '../collect.js';
 import type { Section } from '../directive-tree.js';
 import type { Environment } from '../environment.js';
 import { Report } from '../errors.js';
-import { isOpenaisFile } from '../openais/detect.js';
-import { convertedOpenaisSections } from '../openais/read.js';
+import { isCorosync2File, isOpenaisFile } from '../openais/detect.js';
+import { convertedCorosync2Sections, convertedOpenaisSections } from '../openais/read.js';
 import type { ListedNode } from '../openais/rings.js';
 import { sourceOf } from '../sources/choose.js';
 import { contentOf } from '../sources/content.js';
@@ -21,7 +21,7 @@ import { clusterConfText } from './xml-text.js';
 export type ConfigFormat = 'corosync.conf' | 'cluster.conf' | 'ldif';
 
 export interface ConvertOptions {
-  /** The default is cluster.conf for a corosync.conf with a nodelist, and otherwise corosync.conf. */
+  /** The default is cluster.conf for a corosync.conf of version 3, and otherwise corosync.conf. */
   readonly to?: ConfigFormat | undefined;
   /** The distinguished name below which the LDIF puts the cluster. */
   readonly base?: string | undefined;
@@ -58,7 +58,9 @@ export async function convertConfig(
   } else {
     if (nodes.length > 0)
       refuse('--node is only for the files of openais and Corosync 1, which have no nodelist; omit it');
-    if ('root' in content) format = to ?? 'cluster.conf';
+    if ('root' in content && isCorosync2File(content.root))
+      content = { root: convertedCorosync2Sections(environment, content.root, report) };
+    else if ('root' in content) format = to ?? 'cluster.conf';
   }
   const root = await sectionsOf(content, environment, report);
   const config = await buildConfig(collect(root, report), source.name, environment, report);

@@ -22,6 +22,7 @@ const CONVERTED: ReadonlyMap<string, readonly string[] | undefined> = new Map([
   ['cluster/uidgid', ALL],
   ['cluster/service', ALL],
   ['cluster/system', ALL],
+  ['cluster/event', ALL],
 ]);
 
 /** Warns about cluster.conf settings that have no equivalent: once for each kind, at its first occurrence. */

@@ -17,6 +17,5 @@ function renameKeys(parent: Section): void {
     const line = lineIn(parent, old);
     if (line !== undefined && lineIn(parent, key) === undefined) parent.items.push({ ...line, key });
   }
-  // Tags select trace points in the original's code.
-  remove(parent, 'tags', ...Object.keys(RENAMED));
+  remove(parent, ...Object.keys(RENAMED));
 }

@@ -27,6 +27,8 @@ function replaceDynamicVoting(file: Translation, knowsVotes: boolean): void {
   const [totem, quorum] = [file.section('totem'), file.section('quorum')];
   const [filter, provider] = [lineIn(totem, 'vsftype'), lineIn(quorum, 'provider')];
   remove(totem, 'vsftype');
+  if (provider !== undefined && filter?.value.includes('ykd'))
+    file.report.warn(placeOf('totem', filter), 'has no effect beside a quorum provider; remove it');
   const line = provider ?? filter;
   if (line === undefined || !line.value.includes('ykd')) return;
   const at = placeOf(line === provider ? 'quorum' : 'totem', line);

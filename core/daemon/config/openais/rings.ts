@@ -1,4 +1,5 @@
 import { assignmentsIn, type Assignment, type Section } from '../directive-tree.js';
+import type { Place } from '../errors.js';
 import { sectionsAt } from '../syntax/tree.js';
 import { lineIn, placeOf, remove, set, setDefault, type Translation } from './translation.js';
 
@@ -7,6 +8,8 @@ export interface ListedNode {
   readonly name?: string | undefined;
   readonly addresses: readonly Pick<Assignment, 'value' | 'origin'>[];
 }
+
+const NO_RRP = 'the redundant ring protocol is not supported';
 
 const numberOf = (ring: Section): string => (lineIn(ring, 'ringnumber') ?? lineIn(ring, 'linknumber'))?.value ?? '0';
 
@@ -61,20 +64,28 @@ function membersOf({ report }: Translation, rings: readonly Section[]): ListedNo
   return Array.from({ length }, (_, at) => ({ addresses: lists.flatMap((list) => list[at] ?? []) }));
 }
 
+/** Makes each ring a knet link. */
+export function useKnetLinks(file: Translation, rings: readonly Section[], at: Place, replacement: string): void {
+  const totem = file.section('totem');
+  file.replace(at, NO_RRP, replacement);
+  set(totem, 'transport', 'knet');
+  if (lineIn(totem, 'rrp_mode')?.value === 'active') setDefault(totem, 'link_mode', 'active');
+  rings.forEach((ring, link) => set(ring, 'linknumber', link));
+}
+
 function replaceRedundantRing(file: Translation, rings: readonly Section[], knowsNodes: boolean): void {
   const totem = file.section('totem');
   const at = { origin: rings[1]!.origin, key: 'totem.interface' };
-  const cause = 'the redundant ring protocol is not supported';
-  if (knowsNodes) {
-    file.replace(at, cause, '"transport: knet" and a nodelist that pairs the addresses of both rings in their order');
-    set(totem, 'transport', 'knet');
-    if (lineIn(totem, 'rrp_mode')?.value === 'active') setDefault(totem, 'link_mode', 'active');
-    rings.forEach((ring, link) => set(ring, 'linknumber', link));
-    return;
-  }
+  if (knowsNodes)
+    return useKnetLinks(
+      file,
+      rings,
+      at,
+      '"transport: knet" and a nodelist that pairs the addresses of both rings in their order',
+    );
   const remedy = `two networks need "transport: knet" and a nodelist: ${file.listingAdvice('ADDRESS0,ADDRESS1')}`;
-  if (file.isConversion) file.report.warn(at, `${cause}, so the converted file has only the first ring; ${remedy}`);
-  else file.report.problem('totem', at, `${cause}; ${remedy}`);
+  if (file.isConversion) file.report.warn(at, `${NO_RRP}, so the converted file has only the first ring; ${remedy}`);
+  else file.report.problem('totem', at, `${NO_RRP}; ${remedy}`);
   remove(totem, 'interface', 'rrp_mode');
   totem.items.push(rings[0]!);
 }

@@ -2,6 +2,7 @@ import { dirname, join } from 'node:path';
 import { bundledNameOf } from '../../../base/service-table.js';
 import { impliedAisServices, serviceSection } from '../ais-services.js';
 import { assignment, section, type Section } from '../directive-tree.js';
+import { eventQueueKeys } from '../event-queue.js';
 import { sectionsAt } from '../syntax/tree.js';
 import { lineIn, placeOf, remove, set, setDefault, type Translation } from './translation.js';
 
@@ -33,6 +34,7 @@ export function translateServices(file: Translation): void {
   }
   translateAmf(file);
   translateAccount(file);
+  translateEventQueue(file);
   if (lineIn(file.section('aisexec'), 'defaultservices')?.value !== 'no')
     file.root.items.push(...impliedAisServices(sectionsAt(file.root, 'service').map(nameOf), file.root.origin));
 }
@@ -43,6 +45,14 @@ function addsNothing({ items }: Section, first: Section): boolean {
       item.kind === 'assignment' &&
       (['name', 'ver'].includes(item.key) || lineIn(first, item.key)?.value === item.value),
   );
+}
+
+function translateEventQueue(file: Translation): void {
+  const [event, evt] = [file.section('event'), file.section('evt')];
+  const size = lineIn(event, 'delivery_queue_size');
+  remove(event, 'delivery_queue_size');
+  if (size === undefined || lineIn(evt, 'max_waiting_events') !== undefined) return;
+  evt.items.push(...eventQueueKeys(size).filter(({ key }) => lineIn(evt, key) === undefined));
 }
 
 function translateAmf(file: Translation): void {

@@ -1,20 +1,16 @@
 import { dirname, join } from 'node:path';
 import { isOwnCipher } from '../encryption.js';
+import { sectionsAt } from '../syntax/tree.js';
 import { lineIn, placeOf, remove, set, setDefault, type Translation } from './translation.js';
 
-const TOKEN_MS = 1000;
+/** The default before Corosync 3.1. */
+export const TOKEN_MS = 1000;
 /** openais 0.80 has its key here, and all later versions where Corosync has it. */
 const OPENAIS_DIRECTORY = '/etc/ais';
-const RRP_TIMERS = [
-  ...['rrp_token_expired_timeout', 'rrp_problem_count_timeout', 'rrp_problem_count_threshold'],
-  ...['rrp_problem_count_mcast_threshold', 'rrp_autorecovery_check_timeout'],
-];
 
-/** Writes the defaults that have changed since, and drops the settings of mechanisms that no longer exist. */
+/** Writes the defaults that have changed since. */
 export function translateTotem(file: Translation): void {
   const totem = file.section('totem');
-  remove(file.root, 'compatibility');
-  remove(totem, 'threads', 'crypto_type', 'crypto_accept', ...RRP_TIMERS);
   if (Number(lineIn(totem, 'nodeid')?.value) === 0) remove(totem, 'nodeid');
   setDefault(totem, 'token', TOKEN_MS);
   setDefault(totem, 'token_coefficient', 0);
@@ -23,7 +19,7 @@ export function translateTotem(file: Translation): void {
 }
 
 /** These versions encrypt unless the file says exactly `secauth: off`. Corosync 2 also accepts `none` as cipher and hash. */
-function translateEncryption(file: Translation): void {
+export function translateEncryption(file: Translation): void {
   const totem = file.section('totem');
   const [secauth, cipher, hash] = ['secauth', 'crypto_cipher', 'crypto_hash'].map((key) => lineIn(totem, key));
   const request = [cipher, hash].find((line) => line !== undefined && line.value !== 'none');
@@ -34,7 +30,8 @@ function translateEncryption(file: Translation): void {
   if (cipher !== undefined && isOwnCipher(cipher.value)) return;
   const line = request ?? secauth;
   const cause = line === secauth && line?.value !== 'on' ? 'counts as "on", and asks' : 'asks';
-  const subject = line === undefined ? 'is on by default in a file without a nodelist, and asks' : cause;
+  const kind = sectionsAt(file.root, 'nodelist').length > 0 ? 'of Corosync 2' : 'without a nodelist';
+  const subject = line === undefined ? `is on by default in a file ${kind}, and asks` : cause;
   file.replace(
     line === undefined ? { origin: totem.origin, key: 'totem.secauth' } : placeOf('totem', line),
     `${subject} for the encryption of openais and Corosync before version 3, which is not supported`,

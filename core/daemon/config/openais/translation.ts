@@ -57,6 +57,12 @@ export class Translation {
     return merged;
   }
 
+  /** The file without the sections that have become empty. */
+  result(): Section {
+    const { root } = this;
+    return { ...root, items: root.items.filter((item) => item.kind === 'assignment' || item.items.length > 0) };
+  }
+
   /** Reports a setting that cannot be honoured. The caller writes the replacement, which only a conversion may use. */
   replace(at: Place, cause: string, replacement: string): void {
     if (this.isConversion) return this.report.warn(at, `${cause}; the converted file has ${replacement}`);

@@ -25,8 +25,11 @@ export async function contentOf(source: ConfigSource, report: Report): Promise<S
   const allowsComments = !bare.equals(bytes) && isOpenaisFile(parseCorosyncConf(bare, name, new Report()));
   const root = parseCorosyncConf(allowsComments ? bare : bytes, name, report);
   // Corosync 3 ignores service.d, so beside a file with a nodelist it may be a leftover.
-  const dropIns = isOpenaisFile(root) && directory !== undefined ? await readDropIns(directory, 'service', report) : [];
-  return { root: { ...root, items: [root, ...dropIns].flatMap(({ items }) => items) } };
+  if (!isOpenaisFile(root)) return { root };
+  const dropIns = directory === undefined ? [] : await readDropIns(directory, 'service', report);
+  const whole = { ...root, items: [root, ...dropIns].flatMap(({ items }) => items) };
+  const { clusterOfSections, hasClusterSection } = await import('../openais/cluster-section.js');
+  return hasClusterSection(whole) ? { cluster: clusterOfSections(whole, report) } : { root: whole };
 }
 
 export const isCalledXml = (name: string): boolean => /^cluster\.conf|\.xml$/.test(basename(name));

@@ -6,6 +6,7 @@ import { convertConfig } from '../../../../core/daemon/config/convert/convert.js
 import { loadConfig } from '../../../../core/daemon/config/load.js';
 import { readConfiguration } from '../../../../plugins/amf/configuration/index.js';
 import { portableText } from '../../../../plugins/amf/configuration/portable.js';
+import { clusterConf } from './cluster-conf.js';
 import { conf, fakeHost } from './host.js';
 
 const block = (name: string, ...lines: string[]): string => `${name} {\n${lines.join('\n')}\n}\n`;
@@ -50,8 +51,8 @@ describe('the files of openais and Corosync 1', () => {
   };
 
   it('find this node in their network, and have the old defaults', async () => {
-    const logging = block('logging', 'to_file: no', block('logger', 'ident: CKPT', 'debug: on', 'tags: enter|leave'));
-    const text = `compatibility: whitetank\n${MULTICAST}${logging}${block('aisexec', 'user: root')}${block('amf', 'mode: disabled')}`;
+    const logging = block('logging', 'to_file: no', block('logger', 'ident: CKPT', 'debug: on'));
+    const text = `compatibility: none\n${MULTICAST}${logging}${block('aisexec', 'user: root')}${block('amf', 'mode: disabled')}`;
     const { config, warnings } = await load(text);
     expect(warnings).to.deep.equal([]);
     expect(config.localNode).to.include({ name: 'n2', address: '192.168.0.2', nodeId: 0xc0a80002 });
@@ -60,6 +61,51 @@ describe('the files of openais and Corosync 1', () => {
     expect(config.entries.filter(({ path }) => path.startsWith('nodelist.'))).to.deep.equal([]);
     expect(config.entries.map(({ path }) => path)).to.include.members(['compatibility', 'aisexec.user', 'amf.mode']);
     expect((await converted(text)).totem).to.deep.equal(config.totem);
+  });
+
+  it('enlarge the queue of a subscriber, as does a cluster.conf', async () => {
+    const xml = clusterConf('<event delivery_queue_size="5000"/>').replaceAll('10.0.0.', '192.168.0.');
+    for (const text of [MULTICAST + block('event', 'delivery_queue_size: 5000'), xml]) {
+      const { config, warnings } = await load(text);
+      expect(warnings).to.deep.equal([]);
+      const limits = config.entries.filter(({ path }) => path.startsWith('evt.')).map(({ value }) => Number(value));
+      expect(limits).to.deep.equal([5000, 80 * 2 ** 20]);
+    }
+  });
+
+  it("are read as a cluster.conf if they have cman's sections", async () => {
+    const nodes = [1, 2].map((id) => block('clusternode', `name: 192.168.0.${id}`, `nodeid: ${id}`));
+    const cluster = block('cluster', 'name: shop', block('clusternodes', ...nodes), block('cman', 'two_node: 1'));
+    const cman = cluster + service('corosync_cman') + block('quorum', 'provider: quorum_cman');
+    for (const [text, transport] of [
+      [MULTICAST, 'udp'],
+      [UNICAST, 'udpu'],
+    ]) {
+      const { config } = await load(text + cman);
+      expect(config.totem).to.include({ clusterName: 'shop', transport, tokenMs: 1000, cryptoCipher: 'none' });
+      expect(config.localNode.nodeId).to.equal(2);
+      expect(config.quorum).to.include({ provider: 'quorum_cman', twoNode: true });
+    }
+    const { totem: encrypted } = (await load(totem(group(0)) + cman)).config;
+    expect(encrypted).to.deep.include({ cryptoCipher: 'aes256-gcm', keySource: { file: '/etc/corosync/authkey' } });
+  });
+
+  it('include those of Corosync 2 with a nodelist, for a conversion', async () => {
+    const listed = (...more: string[]): string =>
+      block(
+        'nodelist',
+        ...[1, 2].map((id) => block('node', `ring0_addr: 192.168.0.${id}`, ...more.map((line) => line + id))),
+      );
+    const encrypted = totem('secauth: on', 'transport: udpu') + listed('nodeid: ') + block('qb', 'ipc_type: socket');
+    expect(await refusal(encrypted)).to.contain('chorale config convert');
+    const one = await converted(encrypted);
+    expect(one.totem).to.include({ transport: 'udpu', cryptoCipher: 'aes256-gcm', tokenMs: 1000 });
+    expect(one.entries.find(({ path }) => path === 'system.qb_ipc_type')?.value).to.equal('socket');
+    const rings = totem(OFF, 'transport: udpu', 'rrp_mode: active', ring(0), ring(1, 'mcastport: 6000'));
+    const two = await converted(rings + listed('ring1_addr: 192.168.1.'));
+    expect(two.totem).to.include({ transport: 'knet', linkMode: 'active', cryptoCipher: 'none' });
+    expect(two.totem.links!.map(({ mcastPort }) => mcastPort)).to.deep.equal([5405, 6000]);
+    expect(two.nodes.map(({ nodeId }) => nodeId)).to.deep.equal([1, 2]);
   });
 
   it('keep their node id, exact address and broadcast', async () => {

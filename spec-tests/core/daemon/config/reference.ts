@@ -28,6 +28,7 @@ const SECTIONS: readonly (readonly [heading: string, path: RegExp])[] = [
   ['budget { services { } }', /^budget\.services\./],
   ['resources { }', /^resources\./],
   ['pload { }', /^pload\./],
+  ['qb { }', /^qb\./],
   ['nozzle { }', /^nozzle\./],
   ['satellites { }', /^satellites\./],
   ['satellite { }', /^satellite\./],
