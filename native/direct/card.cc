@@ -37,7 +37,7 @@ std::unique_ptr<Card> Card::Open(const Address& local) {
   if (sizeof(void*) < 8) return nullptr;
   VerbsError error;
   auto device = VerbsDevice::Open(local, &error);
-  if (!device) return nullptr;
+  if (!device || device->port().membership == Membership::kNone) return nullptr;
   auto card = std::make_unique<Card>();
   uint32_t qkey = 0;
   (void)!getrandom(&qkey, sizeof(qkey), 0);

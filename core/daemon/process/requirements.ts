@@ -23,7 +23,6 @@ import { StateDirectoryInUse } from '../state/lock.js';
 import { ForeignState } from '../state/ownership.js';
 import type { Role } from '../parts/role.js';
 import { DaemonExit } from './exit-codes.js';
-import { partitionWarning } from './infiniband-partition.js';
 import { pidFileError } from './pid-file.js';
 
 const { W_OK, X_OK } = constants;
@@ -81,10 +80,6 @@ function failureOf(check: () => unknown): unknown[] {
 export function hostWarnings(config: ClusterConfig, call: Call): string[] {
   const { system, totem } = config;
   const warnings = [...instanceNameWarnings(config, call), ...stateWarnings(config)];
-  const { bindAddress } = totem.interface;
-  const network = loadNative().interfaceOf(bindAddress);
-  const partition = totem.transport === 'iba' && network !== null ? partitionWarning(network.name) : undefined;
-  if (partition !== undefined) warnings.push(partition);
   // Nodes that all share one machine cannot be partitioned.
   const isUnlisted = discoversNodes(config);
   if (

@@ -8,6 +8,7 @@ namespace chorale {
 
 /** The interface that holds an address. */
 struct Interface {
+  /** The interface's own name, even if the address has a label such as `ib0:1`. */
   std::string name;
   unsigned index = 0;
   bool up = false;

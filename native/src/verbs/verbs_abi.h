@@ -83,15 +83,15 @@ struct PortAttributes {
   /** 1 to 5: 256, 512, ... 4096 bytes. */
   int maxMtu;
   int activeMtu;
-  uint8_t before[22];
+  uint8_t before[20];
+  /** The length of the P_Key table. */
+  uint16_t pkeys;
   uint16_t lid;
   uint8_t between[10];
   LinkLayer linkLayer;
-  /** kNeedsGrh */
   uint8_t flags;
   uint16_t capabilities2;
 };
-constexpr uint8_t kNeedsGrh = 1;
 
 struct AddressAttributes {
   Gid destination;
@@ -139,7 +139,9 @@ struct QueuePairAttributes {
   alignas(8) int state;
   int before[3];
   uint32_t qkey;
-  uint8_t between[109];
+  uint8_t between[100];
+  uint16_t pkeyIndex;
+  uint8_t next[7];
   uint8_t port;
   uint8_t after[14];
 };

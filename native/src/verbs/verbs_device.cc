@@ -1,5 +1,6 @@
 #include "verbs_device.h"
 
+#include <arpa/inet.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/resource.h>
@@ -9,6 +10,8 @@
 #include <cstdio>
 #include <cstring>
 #include <fstream>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "../udp/interfaces.h"
@@ -21,6 +24,8 @@ namespace {
 constexpr size_t kMaxGids = 1024;
 constexpr uint8_t kMaxHops = 64;
 constexpr uint32_t kMinMtu = 128;
+/** The top bit of a P_Key. */
+constexpr uint16_t kFullMember = 0x8000;
 
 verbs::Gid GidOf(const Address& address) {
   verbs::Gid gid = {};
@@ -33,11 +38,9 @@ verbs::Gid GidOf(const Address& address) {
   return gid;
 }
 
-/** An IPoIB interface's hardware address ends in its port's GID. */
-bool GidOfInterface(const Address& local, verbs::Gid* gid) {
-  Interface found;
-  if (FindInterface(local, &found) != 1) return false;
-  std::ifstream file("/sys/class/net/" + found.name + "/address");
+/** Reads an IPoIB link-layer address, which ends in a GID (RFC 4391). Returns false for any other. */
+bool ReadGid(const std::string& path, verbs::Gid* gid) {
+  std::ifstream file(path);
   std::string text;
   // 20 bytes, in hexadecimal with colons.
   if (!(file >> text) || text.size() != 59) return false;
@@ -47,6 +50,22 @@ bool GidOfInterface(const Address& local, verbs::Gid* gid) {
     gid->raw[i] = static_cast<uint8_t>(byte);
   }
   return true;
+}
+
+struct Ipoib {
+  verbs::Gid port;
+  uint16_t partition;
+};
+
+/** A bond has the link-layer address of its active port, and no `pkey` file. The broadcast group names the partition in every case. */
+std::optional<Ipoib> IpoibOf(const Address& local, const std::string& sysfs) {
+  Interface found;
+  if (FindInterface(local, &found) != 1) return std::nullopt;
+  const std::string folder = sysfs + "/class/net/" + found.name;
+  verbs::Gid port = {};
+  verbs::Gid group = {};
+  if (!ReadGid(folder + "/address", &port) || !ReadGid(folder + "/broadcast", &group)) return std::nullopt;
+  return Ipoib{port, static_cast<uint16_t>((group.raw[4] << 8 | group.raw[5]) & ~kFullMember)};
 }
 
 bool IsSame(const verbs::Gid& a, const verbs::Gid& b) { return std::memcmp(a.raw, b.raw, sizeof(a.raw)) == 0; }
@@ -127,12 +146,12 @@ bool VerbsDevice::RefreshPort() {
   const ssize_t count = library_.queryGids(context_, entries.data(), entries.size(), 0, sizeof(verbs::GidEntry));
   const int refused = count < 0 ? static_cast<int>(-count) : 0;
   verbs::Gid wanted = GidOf(local_);
-  verbs::Gid hardware = {};
-  const bool hasHardware = GidOfInterface(local_, &hardware);
+  const char* sysfs = library_.sysfsPath();
+  const std::optional<Ipoib> ipoib = IpoibOf(local_, sysfs == nullptr ? "/sys" : sysfs);
   const auto end = entries.begin() + std::max<ssize_t>(count, 0);
   const auto entry = std::find_if(entries.begin(), end, [&](const verbs::GidEntry& one) {
     if (one.type == verbs::GidType::kRoceV2) return IsSame(one.gid, wanted);
-    return one.type == verbs::GidType::kInfiniBand && hasHardware && IsSame(one.gid, hardware);
+    return one.type == verbs::GidType::kInfiniBand && ipoib && IsSame(one.gid, ipoib->port);
   });
   verbs::PortAttributes attributes = {};
   errno = refused;
@@ -143,9 +162,27 @@ bool VerbsDevice::RefreshPort() {
   port_.gidIndex = static_cast<uint8_t>(entry->index);
   port_.lid = attributes.lid;
   port_.mtu = kMinMtu << std::clamp(attributes.activeMtu, 1, 5);
-  port_.isUp = attributes.state == verbs::kPortActive;
-  port_.needsGrh = (attributes.flags & verbs::kNeedsGrh) != 0;
+  if (entry->type == verbs::GidType::kInfiniBand) {
+    port_.partition = ipoib->partition;
+    FindPartition(attributes.pkeys);
+  }
+  port_.isUp = attributes.state == verbs::kPortActive && port_.membership != Membership::kNone;
   return true;
+}
+
+/** The subnet manager may reorder the table. Each query reads a file, so the search begins at the last index. */
+void VerbsDevice::FindPartition(uint16_t tableLength) {
+  const unsigned first = std::exchange(port_.pkeyIndex, 0);
+  port_.membership = Membership::kNone;
+  for (unsigned i = 0; i < tableLength && port_.membership != Membership::kFull; i++) {
+    const auto index = static_cast<uint16_t>((first + i) % tableLength);
+    uint16_t key = 0;
+    if (library_.queryPkey(context_, port_.number, index, &key) != 0 || (ntohs(key) & ~kFullMember) != port_.partition) continue;
+    const Membership membership = (ntohs(key) & kFullMember) != 0 ? Membership::kFull : Membership::kLimited;
+    if (membership == port_.membership) continue;
+    port_.membership = membership;
+    port_.pkeyIndex = index;
+  }
 }
 
 uint32_t VerbsDevice::KeyOf(const std::shared_ptr<Mapping>& memory, VerbsError* error) {
@@ -168,7 +205,8 @@ verbs::AddressAttributes VerbsDevice::AddressOf(const verbs::Gid& gid, uint16_t 
   verbs::AddressAttributes attributes = {};
   attributes.port = port_.number;
   attributes.lid = lid;
-  attributes.isGlobal = port_.linkLayer == verbs::LinkLayer::kEthernet || port_.needsGrh;
+  // RoCE needs the routing header. So does a peer whose virtual functions share a LID, which this port cannot know.
+  attributes.isGlobal = 1;
   attributes.destination = gid;
   attributes.gidIndex = port_.gidIndex;
   attributes.hopLimit = kMaxHops;

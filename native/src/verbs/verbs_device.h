@@ -16,6 +16,9 @@ struct VerbsError {
   std::string text;
 };
 
+/** Of a port in a partition. A limited member reaches only full ones. */
+enum class Membership { kNone, kLimited, kFull };
+
 /** The port of a device that has an address of this node, and how others reach it. */
 struct VerbsPort {
   uint8_t number = 0;
@@ -28,8 +31,10 @@ struct VerbsPort {
   /** Longest payload of a packet. */
   uint32_t mtu = 0;
   bool isUp = false;
-  /** Packets need the global header on InfiniBand too. */
-  bool needsGrh = false;
+  /** The InfiniBand partition of the address, without the membership bit; 0 on Ethernet. */
+  uint16_t partition = 0;
+  Membership membership = Membership::kFull;
+  uint16_t pkeyIndex = 0;
 };
 
 /** An open RDMA device. Objects created on it hold a reference, and it is closed with the last one. */
@@ -61,6 +66,7 @@ class VerbsDevice {
  private:
   VerbsDevice(const VerbsLibrary& library, const Address& local) : library_(library), local_(local) {}
   bool Use(verbs::Device* device);
+  void FindPartition(uint16_t tableLength);
 
   const VerbsLibrary& library_;
   const Address local_;

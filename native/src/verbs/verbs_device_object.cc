@@ -73,6 +73,10 @@ class VerbsDeviceObject : public Wrapped<VerbsDeviceObject> {
     Napi::Object result = Napi::Object::New(Env());
     result.Set("isUp", port.isUp);
     result.Set("isEthernet", port.linkLayer == verbs::LinkLayer::kEthernet);
+    result.Set("number", port.number);
+    result.Set("partition", port.partition);
+    result.Set("membership", port.membership == Membership::kFull ? "full" : port.membership == Membership::kLimited ? "limited" : "none");
+    result.Set("pkeyIndex", port.pkeyIndex);
     result.Set("mtu", port.mtu);
     result.Set("lid", port.lid);
     result.Set("gidIndex", port.gidIndex);

@@ -23,6 +23,9 @@ struct VerbsLibrary : Library {
   /** Fills the older, shorter structure: zero it first. */
   int (*queryPort)(verbs::Context*, uint8_t port, verbs::PortAttributes*) = Take("ibv_query_port");
   ssize_t (*queryGids)(verbs::Context*, verbs::GidEntry*, size_t limit, uint32_t flags, size_t entryBytes) = Take("_ibv_query_gid_table");
+  /** The key is in network byte order. */
+  int (*queryPkey)(verbs::Context*, uint8_t port, int index, uint16_t* key) = Take("ibv_query_pkey");
+  const char* (*sysfsPath)() = Take("ibv_get_sysfs_path");
   int (*getAsyncEvent)(verbs::Context*, verbs::AsyncEvent*) = Take("ibv_get_async_event");
   void (*acknowledgeAsyncEvent)(verbs::AsyncEvent*) = Take("ibv_ack_async_event");
 

@@ -70,6 +70,7 @@ bool VerbsQueues::Start(uint32_t qkey) {
     verbs::QueuePairAttributes attributes = {};
     attributes.state = state;
     attributes.port = device_->port().number;
+    attributes.pkeyIndex = device_->port().pkeyIndex;
     attributes.qkey = qkey;
     const int refused = device_->library().changeQueuePair(pair_, &attributes, verbs::kState | mask);
     if (refused != 0) errno = refused;

@@ -22,7 +22,8 @@ export type Report =
   | { counters: Record<string, number> };
 
 let transport: Transport | undefined;
-const report = (what: Report): void => void process.send!(what);
+// A frame may arrive when the parent has just closed the channel.
+const report = (what: Report): void => void process.send!(what, () => undefined);
 
 function open(opened: Transport): void {
   transport = opened;

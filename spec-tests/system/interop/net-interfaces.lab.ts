@@ -4,6 +4,8 @@ import { expect } from 'chai';
 import type { TransportOptions } from '../../../core/totem/net/options.js';
 import type { Command, Report } from './net-agent.js';
 import { endOf } from '../../support/end-process.js';
+import { Card, canBuildCard } from '../../support/lab/verbs/card.js';
+import { eventually } from '../../support/wait.js';
 import { programFile } from '../../support/program-file.js';
 import { execFileSync, spawnSync } from '../../support/commands.js';
 
@@ -17,8 +19,9 @@ class Machine {
   private readonly reports: Report[] = [];
   private wake: () => void = () => {};
 
-  constructor() {
+  constructor(environment: Readonly<Record<string, string>> = {}) {
     this.child = spawn('unshare', ['--net', process.execPath, ...programFile(AGENT)], {
+      env: { ...process.env, ...environment },
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     });
     this.child.on('message', (report: Report) => {
@@ -75,6 +78,7 @@ function canHaveNetworks(): boolean {
 describe('net: transports between two machines', function () {
   let a: Machine;
   let b: Machine;
+  let cards: Card[] = [];
 
   before(function () {
     // Needs root, and unshare, nsenter and ip (util-linux, iproute2).
@@ -82,8 +86,9 @@ describe('net: transports between two machines', function () {
   });
 
   beforeEach(async () => {
-    a = new Machine();
-    b = new Machine();
+    cards = canBuildCard ? [new Card(), new Card()] : [];
+    a = new Machine(cards[0]?.environment);
+    b = new Machine(cards[1]?.environment);
     for (const machine of [a, b]) expect(await machine.nextReport()).to.deep.equal({ ready: true });
     connect();
     await linkWorks();
@@ -91,6 +96,7 @@ describe('net: transports between two machines', function () {
 
   afterEach(async () => {
     await Promise.all([a, b].map((machine) => machine.end()));
+    for (const card of cards) card.remove();
   });
 
   /** A cable between the two, with addresses of both families. */
@@ -142,6 +148,27 @@ describe('net: transports between two machines', function () {
     expect(a.frames).to.have.members(['a to all', 'L'.repeat(8000), 'b to a']);
     expect(b.frames).to.have.members(['a to all', 'a to b']);
   }
+
+  it('InfiniBand: addresses with labels in a partition, and the failover of one bond', async function () {
+    if (!canBuildCard && process.env['CI'] !== 'true') this.skip();
+    for (const [i, label] of ['v0:1', 'ring'].entries()) {
+      const host = `10.9.1.${i + 1}`;
+      [a, b][i]!.ip('addr', 'add', `${host}/24`, 'dev', 'v0', 'label', label);
+      cards[i]!.tell(`infiniband ${host}`, i === 0 ? 'partitions 7fff,8001' : 'partitions 8001,7fff');
+      cards[i]!.setIpoib('v0', host, 0, 0x8001);
+    }
+    const bothHear = (text: string): Promise<true> =>
+      eventually(text, () => {
+        for (const machine of [a, b]) machine.tell({ multicast: text, toSelf: false });
+        return a.frames.includes(text) && b.frames.includes(text);
+      });
+    await openBoth('10.9.1.', { transport: 'iba' });
+    await bothHear('before');
+    cards[1]!.setIpoib('v0', '10.9.1.2', 1, 0x8001);
+    cards[1]!.tell('cable 0 out');
+    await bothHear('after');
+    expect([a.states, b.states]).to.deep.equal([[true], [true]]);
+  });
 
   for (const [name, network, more] of [
     ['udpu, IPv4', '10.9.0.', {}],

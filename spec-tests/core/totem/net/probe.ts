@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { openTransport } from '../../../../core/totem/net/open-transport.js';
 import type { TransportOptions } from '../../../../core/totem/net/options.js';
 import type { FrameBatch, FrameReceiver, Transport } from '../../../../core/totem/net/transport.js';
@@ -166,4 +167,18 @@ export function unicastText(transport: Transport, text: string | Uint8Array, nod
   transport.flush();
   transport.frames.release(frame);
   return known;
+}
+
+/** Sends until something arrives, as Totem repeats what was lost. */
+export async function untilHeard(from: Node, to: Node, nodeId: number): Promise<void> {
+  const before = to.probe.frames.length;
+  while (to.probe.frames.length === before) {
+    unicastText(from.transport, 'do you hear me?', nodeId);
+    await pause(5);
+  }
+}
+
+export async function untilAllHear([a, b]: readonly Node[]): Promise<void> {
+  await untilHeard(a!, b!, 2);
+  await untilHeard(b!, a!, 1);
 }

@@ -15,7 +15,9 @@ import {
   startNode,
   startNodes,
   unicastText,
+  untilAllHear,
   untilFree,
+  untilHeard,
   type Node,
 } from './probe.js';
 import { itIsATransport, letArrive, patterned } from './transport-suite.js';
@@ -25,20 +27,6 @@ const start = (count: number, options: Options = {}): Promise<Node[]> =>
   startNodes(ADDRESSES.slice(0, count), { transport: 'iba', ...options });
 
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, i) => `frame ${i}`);
-
-/** Sends until something arrives, as Totem repeats what was lost. */
-async function untilHeard(from: Node, to: Node, nodeId: number): Promise<void> {
-  const before = to.probe.frames.length;
-  while (to.probe.frames.length === before) {
-    unicastText(from.transport, 'do you hear me?', nodeId);
-    await pause(5);
-  }
-}
-
-async function untilAllHear([a, b]: readonly Node[]): Promise<void> {
-  await untilHeard(a!, b!, 2);
-  await untilHeard(b!, a!, 1);
-}
 
 const lastState = ({ probe }: Node): boolean | undefined => probe.interfaceStates.at(-1);
 const untilUp = ({ probe }: Node, up: boolean): Promise<void> => probe.until(() => probe.interfaceStates.at(-1) === up);

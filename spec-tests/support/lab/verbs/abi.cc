@@ -21,7 +21,7 @@ SAME_PLACE(PortAttributes, capabilities2, ibv_port_attr, port_cap_flags2);
 SAME_PLACE(PortAttributes, activeMtu, ibv_port_attr, active_mtu);
 SAME_PLACE(PortAttributes, lid, ibv_port_attr, lid);
 SAME_PLACE(PortAttributes, linkLayer, ibv_port_attr, link_layer);
-SAME_PLACE(PortAttributes, flags, ibv_port_attr, flags);
+SAME_PLACE(PortAttributes, pkeys, ibv_port_attr, pkey_tbl_len);
 SAME_SIZE(AddressAttributes, ibv_ah_attr);
 SAME_PLACE(AddressAttributes, gidIndex, ibv_ah_attr, grh.sgid_index);
 SAME_PLACE(AddressAttributes, hopLimit, ibv_ah_attr, grh.hop_limit);
@@ -36,6 +36,7 @@ SAME_PLACE(QueuePairOptions, sizes, ibv_qp_init_attr, cap);
 SAME_PLACE(QueuePairOptions, signalAll, ibv_qp_init_attr, sq_sig_all);
 SAME_SIZE(QueuePairAttributes, ibv_qp_attr);
 SAME_PLACE(QueuePairAttributes, qkey, ibv_qp_attr, qkey);
+SAME_PLACE(QueuePairAttributes, pkeyIndex, ibv_qp_attr, pkey_index);
 SAME_PLACE(QueuePairAttributes, port, ibv_qp_attr, port_num);
 SAME_PLACE(QueuePair, number, ibv_qp, qp_num);
 SAME_SIZE(Element, ibv_sge);
@@ -65,6 +66,5 @@ static_assert(kReadyToSend == static_cast<int>(IBV_QPS_RTS));
 static_assert(kSendWithImmediate == static_cast<int>(IBV_WR_SEND_WITH_IMM));
 static_assert(kInline == static_cast<unsigned>(IBV_SEND_INLINE));
 static_assert(kHasImmediate == static_cast<unsigned>(IBV_WC_WITH_IMM));
-static_assert(kNeedsGrh == IBV_QPF_GRH_REQUIRED);
 
 }  // namespace chorale::verbs

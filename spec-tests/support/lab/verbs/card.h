@@ -1,6 +1,6 @@
 /*
- * A stand-in for libibverbs and an RDMA card: RoCE v2 with one port, whose datagrams are ordinary UDP on this machine's own
- * addresses. Programs reach it through the real library's binary interface; the header here is the real one.
+ * A stand-in for libibverbs and RDMA cards: one with RoCE v2, or two with InfiniBand. Their datagrams are ordinary UDP on this machine's
+ * own addresses. Programs reach it through the real library's binary interface; the header here is the real one.
  *
  * One lock guards everything. One thread is the card: it reads and writes the program's memory at its own time, as a card does.
  */
@@ -17,7 +17,7 @@
 #undef ibv_query_port
 
 enum { MAX_SGES = 16, MAX_INLINE = 512, MAX_REQUESTS = 32768, MAX_COMPLETIONS = 131072, GRH_BYTES = 40 };
-enum { MAX_MESSAGE = 8 << 20, MAX_PAYLOAD = 4096, PORT = 1 };
+enum { MAX_MESSAGE = 8 << 20, MAX_PAYLOAD = 4096, PORT = 1, DEVICES = 2, MAX_PARTITIONS = 8 };
 
 /* An event behind a file descriptor, which is readable while events are pending. */
 struct notice {
@@ -47,9 +47,17 @@ struct region {
   struct region *next;
 };
 
+/* The fields by which an InfiniBand port accepts a packet. */
+struct route {
+  uint16_t lid, pkey;
+  bool has_grh;
+  union ibv_gid gid;
+};
+
 struct address {
   struct ibv_ah ah;
   union ibv_gid from, to;
+  struct route route;
   /* `wishes.neighbours` at creation: an adapter copies the MAC address into the handle. */
   unsigned neighbours;
 };
@@ -69,6 +77,7 @@ struct request {
   uint32_t length;
   uint32_t queue_pair, key;
   union ibv_gid from, to;
+  struct route route;
   unsigned neighbours;
   /* For reliable connections: the number of its first packet, assigned when sending starts. */
   uint32_t first;
@@ -138,6 +147,7 @@ struct packet {
   uint32_t magic, destination, source, key, number, immediate;
   uint8_t kind, flags;
   uint16_t delay;
+  struct route route;
 };
 enum { MAGIC = 0x7642a11e };
 enum packet_kind { DATAGRAM = 1, PART, ACKNOWLEDGEMENT, GAP, NOT_READY, REFUSAL };
@@ -189,6 +199,27 @@ bool has_link(void);
 int gid_count(void);
 /* Null for an empty entry. */
 const struct ibv_gid_entry *gid_at(unsigned index);
+
+/* infiniband.c */
+extern struct subnet {
+  bool is_used, needs_grh, is_unplugged[DEVICES];
+  /* The IPv4 address of this host, over which both devices send. */
+  union ibv_gid host;
+  /* How often the subnet manager has assigned new LIDs. */
+  unsigned sweeps;
+  uint16_t pkeys[MAX_PARTITIONS];
+} subnet;
+/* Returns false for another command. */
+bool obey_subnet(const char *verb, const char *what, const char *more);
+uint16_t lid_of(const struct ibv_context *context);
+struct ibv_gid_entry port_gid_of(const struct ibv_context *context);
+bool is_plugged(const struct ibv_context *context);
+/* False if the attributes are invalid. */
+bool find_route(const struct ibv_ah_attr *attributes, struct address *address);
+bool accepts(const struct queue_pair *pair, const struct route *route);
+
+/* device.c */
+int number_of(const struct ibv_context *context);
 
 /* notices.c */
 int open_notices(struct notices *notices);

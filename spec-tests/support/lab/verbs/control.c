@@ -92,7 +92,7 @@ static bool obey(const char *line) {
     for (size_t i = 0; i < sizeof events / sizeof *events; i++) {
       if (strcmp(events[i].name, what) == 0) tell_all(events[i].type);
     }
-  } else return verb[0] == '\0' || verb[0] == '#';
+  } else return verb[0] == '\0' || verb[0] == '#' || obey_subnet(verb, what, more);
   return true;
 #undef IS
 }

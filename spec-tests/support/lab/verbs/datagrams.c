@@ -14,7 +14,7 @@ static enum ibv_wc_status send_datagram(struct queue_pair *pair, uint64_t place)
     if (bytes == NULL && sges[i].length > 0) return IBV_WC_LOC_PROT_ERR;
     parts[i] = (struct iovec){bytes, sges[i].length};
   }
-  if (wishes.is_dark || request->neighbours != wishes.neighbours) return IBV_WC_SUCCESS;
+  if (wishes.is_dark || !is_plugged(pair->qp.context) || request->neighbours != wishes.neighbours) return IBV_WC_SUCCESS;
   if (!has_port()) return IBV_WC_LOC_QP_OP_ERR;
   struct packet packet = {
       .magic = MAGIC,
@@ -24,7 +24,9 @@ static enum ibv_wc_status send_datagram(struct queue_pair *pair, uint64_t place)
       .immediate = request->immediate,
       .kind = DATAGRAM,
       .flags = (request->opcode == IBV_WR_SEND_WITH_IMM ? HAS_IMMEDIATE : 0) | (request->flags & IBV_SEND_SOLICITED ? IS_SOLICITED : 0),
+      .route = request->route,
   };
+  packet.route.pkey = subnet.pkeys[pair->attributes.pkey_index];
   send_packet(pair, &request->from, &request->to, &packet, parts, request->count);
   return IBV_WC_SUCCESS;
 }
@@ -61,12 +63,13 @@ void take_datagram(struct queue_pair *pair, const struct arrival *arrival) {
   enum ibv_qp_state state = pair->qp.state;
   if (state != IBV_QPS_RTR && state != IBV_QPS_RTS && state != IBV_QPS_SQE) return;
   if (packet->kind != DATAGRAM || packet->key != pair->attributes.qkey) return;
+  if (subnet.is_used && !accepts(pair, &packet->route)) return;
   if (!take_receive(pair)) return;
   struct ibv_wc wc = {
       .opcode = IBV_WC_RECV,
       .byte_len = GRH_BYTES + arrival->length,
       .src_qp = packet->source,
-      .wc_flags = IBV_WC_GRH | (packet->flags & HAS_IMMEDIATE ? IBV_WC_WITH_IMM : 0),
+      .wc_flags = (!subnet.is_used || packet->route.has_grh ? IBV_WC_GRH : 0) | (packet->flags & HAS_IMMEDIATE ? IBV_WC_WITH_IMM : 0),
       .imm_data = packet->immediate,
   };
   uint8_t header[GRH_BYTES];

@@ -8,20 +8,27 @@
 #include <string.h>
 #include <unistd.h>
 
-static struct ibv_device device = {
-    .node_type = IBV_NODE_CA,
-    .transport_type = IBV_TRANSPORT_IB,
-    .name = "standin0",
-    .dev_name = "uverbs-standin",
+static struct ibv_device devices[DEVICES] = {
+    {.node_type = IBV_NODE_CA, .transport_type = IBV_TRANSPORT_IB, .name = "standin0", .dev_name = "uverbs-standin"},
+    {.node_type = IBV_NODE_CA, .transport_type = IBV_TRANSPORT_IB, .name = "standin1", .dev_name = "uverbs-standin1"},
 };
+
+int number_of(const struct ibv_context *context) { return (int)(context->device - devices); }
+
+/* The real library takes the same variable. */
+const char *ibv_get_sysfs_path(void) {
+  const char *path = getenv("SYSFS_PATH");
+  return path != NULL ? path : "/sys";
+}
 
 struct ibv_device **ibv_get_device_list(int *count) {
   lock_card();
   read_control();
   bool is_refusing = !wishes.is_gone && is_refused("ibv_get_device_list");
-  struct ibv_device **list = is_refusing ? NULL : calloc(2, sizeof *list);
-  if (list != NULL && !wishes.is_gone) list[0] = &device;
-  if (count != NULL) *count = list != NULL && list[0] != NULL;
+  struct ibv_device **list = is_refusing ? NULL : calloc(DEVICES + 1, sizeof *list);
+  int present = list == NULL || wishes.is_gone ? 0 : subnet.is_used ? DEVICES : 1;
+  for (int i = 0; i < present; i++) list[i] = &devices[i];
+  if (count != NULL) *count = present;
   unlock_card();
   return list;
 }
@@ -95,7 +102,7 @@ int ibv_query_device(struct ibv_context *context, struct ibv_device_attr *attrib
       .max_srq = 65536,
       .max_srq_wr = MAX_REQUESTS,
       .max_srq_sge = MAX_SGES,
-      .max_pkeys = 1,
+      .max_pkeys = MAX_PARTITIONS,
       .phys_port_cnt = 1,
   };
   unlock_card();
@@ -104,10 +111,9 @@ int ibv_query_device(struct ibv_context *context, struct ibv_device_attr *attrib
 
 /* This symbol fills the older, shorter structure. */
 int ibv_query_port(struct ibv_context *context, uint8_t port, struct _compat_ibv_port_attr *attributes) {
-  (void)context;
   lock_card();
   int failure = port == PORT ? answer("ibv_query_port") : EINVAL;
-  bool is_up = has_port();
+  bool is_up = has_port() && is_plugged(context);
   struct ibv_port_attr all = {
       .state = is_up ? IBV_PORT_ACTIVE : IBV_PORT_DOWN,
       .max_mtu = IBV_MTU_4096,
@@ -122,9 +128,23 @@ int ibv_query_port(struct ibv_context *context, uint8_t port, struct _compat_ibv
       .link_layer = IBV_LINK_LAYER_ETHERNET,
       .flags = IBV_QPF_GRH_REQUIRED,
   };
+  if (subnet.is_used) {
+    all.link_layer = IBV_LINK_LAYER_INFINIBAND;
+    all.lid = is_up ? lid_of(context) : 0;
+    all.gid_tbl_len = 1;
+    all.pkey_tbl_len = MAX_PARTITIONS;
+    all.flags = 0;
+  }
   unlock_card();
   if (failure == 0) memcpy(attributes, &all, offsetof(struct ibv_port_attr, port_cap_flags2));
   return failure;
+}
+
+/* False for an empty entry. Called with the lock. */
+static bool read_entry(const struct ibv_context *context, unsigned index, struct ibv_gid_entry *entry) {
+  if (subnet.is_used ? index > 0 : gid_at(index) == NULL) return false;
+  *entry = subnet.is_used ? port_gid_of(context) : *gid_at(index);
+  return true;
 }
 
 int ibv_query_gid(struct ibv_context *context, uint8_t port, int index, union ibv_gid *gid) {
@@ -136,26 +156,24 @@ int ibv_query_gid(struct ibv_context *context, uint8_t port, int index, union ib
 
 int _ibv_query_gid_ex(struct ibv_context *context, uint32_t port, uint32_t index, struct ibv_gid_entry *entry, uint32_t flags,
                       size_t size) {
-  (void)context;
   if (port != PORT || flags != 0 || size != sizeof *entry || index >= (uint32_t)gid_count()) return EINVAL;
   lock_card();
   int failure = answer("ibv_query_gid_ex");
-  const struct ibv_gid_entry *found = gid_at(index);
-  if (found != NULL) *entry = *found;
+  bool is_found = read_entry(context, index, entry);
   unlock_card();
-  return failure != 0 ? failure : found == NULL ? ENODATA : 0;
+  return failure != 0 ? failure : is_found ? 0 : ENODATA;
 }
 
 ssize_t _ibv_query_gid_table(struct ibv_context *context, struct ibv_gid_entry *entries, size_t most, uint32_t flags, size_t size) {
-  (void)context;
   /* The length passed to the kernel has 16 bits. */
   if (flags != 0 || size != sizeof *entries || most * size > UINT16_MAX) return -EINVAL;
   lock_card();
   ssize_t found = -answer("ibv_query_gid_table");
   for (int i = 0; i < gid_count() && found >= 0; i++) {
-    if (gid_at((unsigned)i) == NULL) continue;
+    struct ibv_gid_entry entry;
+    if (!read_entry(context, (unsigned)i, &entry)) continue;
     if ((size_t)found == most) found = -EINVAL;
-    else entries[found++] = *gid_at((unsigned)i);
+    else entries[found++] = entry;
   }
   unlock_card();
   return found;
@@ -163,8 +181,11 @@ ssize_t _ibv_query_gid_table(struct ibv_context *context, struct ibv_gid_entry *
 
 int ibv_query_pkey(struct ibv_context *context, uint8_t port, int index, __be16 *key) {
   (void)context;
-  *key = 0xffff;
-  return port == PORT && index == 0 ? 0 : -1;
+  if (port != PORT || index < 0 || index >= MAX_PARTITIONS) return -1;
+  lock_card();
+  *key = htons(subnet.pkeys[index]);
+  unlock_card();
+  return 0;
 }
 
 /* Finds the counters of delivered and acknowledged events in the event's object. */

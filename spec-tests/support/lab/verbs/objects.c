@@ -71,10 +71,12 @@ struct ibv_ah *ibv_create_ah(struct ibv_pd *pd, struct ibv_ah_attr *attributes) 
   lock_card();
   const struct ibv_gid_entry *from = attributes->is_global && attributes->port_num == PORT ? gid_at(attributes->grh.sgid_index) : NULL;
   bool is_missing = is_absent(&attributes->grh.dgid);
-  if (from != NULL) *address = (struct address){{pd->context, pd, 0}, from->gid, attributes->grh.dgid, wishes.neighbours};
+  *address = (struct address){.ah = {pd->context, pd, 0}, .to = attributes->grh.dgid, .neighbours = wishes.neighbours};
+  if (from != NULL) address->from = from->gid;
+  bool is_valid = subnet.is_used ? find_route(attributes, address) : from != NULL;
   unlock_card();
   if (is_missing) usleep(1000000);
-  if (from != NULL && !is_missing) return &address->ah;
+  if (is_valid && !is_missing) return &address->ah;
   free(address);
   errno = is_missing ? ETIMEDOUT : EINVAL;
   return NULL;

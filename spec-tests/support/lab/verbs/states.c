@@ -134,6 +134,7 @@ static int connect_to(struct queue_pair *pair, const struct ibv_ah_attr *path) {
 
 static void keep(struct ibv_qp_attr *kept, const struct ibv_qp_attr *told, int mask) {
   if (mask & IBV_QP_QKEY) kept->qkey = told->qkey;
+  if (mask & IBV_QP_PKEY_INDEX) kept->pkey_index = told->pkey_index;
   if (mask & IBV_QP_PORT) kept->port_num = told->port_num;
   if (mask & IBV_QP_PATH_MTU) kept->path_mtu = told->path_mtu;
   if (mask & IBV_QP_DEST_QPN) kept->dest_qp_num = told->dest_qp_num;
@@ -162,6 +163,7 @@ int ibv_modify_qp(struct ibv_qp *qp, struct ibv_qp_attr *told, int mask) {
   enum ibv_qp_state to = mask & IBV_QP_STATE ? told->qp_state : qp->state;
   int failure = is_refused("ibv_modify_qp") ? errno : check_step(qp, to, mask);
   if (failure == 0 && mask & IBV_QP_PORT && told->port_num != PORT) failure = EINVAL;
+  if (failure == 0 && mask & IBV_QP_PKEY_INDEX && told->pkey_index >= (subnet.is_used ? MAX_PARTITIONS : 1)) failure = EINVAL;
   if (failure == 0 && mask & IBV_QP_AV) failure = connect_to(pair, &told->ah_attr);
   if (failure == 0) {
     keep(&pair->attributes, told, mask);

@@ -79,6 +79,7 @@ static int post_send(struct queue_pair *pair, const struct ibv_send_wr *wr) {
     const struct address *address = (const struct address *)wr->wr.ud.ah;
     request->from = address->from;
     request->to = address->to;
+    request->route = address->route;
     request->neighbours = address->neighbours;
     request->queue_pair = wr->wr.ud.remote_qpn;
     /* With the top bit set the sender's own key is meant. */
