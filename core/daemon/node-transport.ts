@@ -2,7 +2,9 @@ import { messageOf } from '../base/errors.js';
 import type { Logger, LoggerOf } from '../base/logger.js';
 import type { ClusterConfig } from './config/model.js';
 import { ExitCode, StartError } from '../host/contract/errors.js';
+import { nodeClock } from '../platform/node-clock.js';
 import { AloneTransport } from '../totem/net/alone-transport.js';
+import { ClusterTagTransport } from './cluster-tag.js';
 import { FrameMemory } from '../totem/net/frame-memory.js';
 import { openTransport } from '../totem/net/open-transport.js';
 import { framePoolOf } from '../totem/net/frame-pool.js';
@@ -41,13 +43,24 @@ export async function openNodeTransport(
         cryptor: keys.cryptor,
         log: loggerOf('TOTEM'),
       };
-      return { transport: await openTransport(options), keys };
+      return { transport: withClusterTag(await openTransport(options), config, options.log), keys };
     }
     const knet = await openKnet(config, keys, extras, loggerOf('KNET'));
     return { transport: knet.transport, keys, knet };
   } catch (error) {
     throw new StartError(ExitCode.TRANSPORT, messageOf(error), { cause: error });
   }
+}
+
+/**
+ * On `udp`, a listed host may have joined another cluster of the same group. A unicast transport hears only nodes that list this one
+ * and that it lists, unless `udpu` accepts any address.
+ */
+function withClusterTag(transport: Transport, { totem }: ClusterConfig, log: Logger): Transport {
+  const { clusterName } = totem;
+  if (totem.transport === 'iba' || clusterName === '') return transport;
+  const filters = totem.transport === 'udp' || !totem.blockUnlistedIps;
+  return new ClusterTagTransport(transport, { clusterName, filters, log, now: () => nodeClock.now() });
 }
 
 /** A transport without sockets, for a ring that never has other members. */

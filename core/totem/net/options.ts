@@ -19,7 +19,7 @@ export interface TransportOptions {
   readonly port: number;
   /** The members, this node among them, in the order in which copies are sent. */
   readonly peers: readonly Peer[];
-  /** `udpu` only: accept datagrams only from the members' addresses. */
+  /** `udp` and `udpu`: accept datagrams only from the members' addresses. */
   readonly blockUnlistedIps: boolean;
   /** The size of the longest frame in normal operation, IP and UDP headers included. */
   readonly netmtu: number;

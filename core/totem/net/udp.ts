@@ -47,12 +47,13 @@ export class MulticastCarrier extends UdpCarrier {
   }
 
   setPeers(peers: readonly Peer[]): ReadonlyMap<number, number> {
-    const { localAddress: scopeOf, port } = this.options;
+    const { localAddress: scopeOf, port, blockUnlistedIps } = this.options;
     const addresses = peers.map(({ address }) => address);
     const destinations = [this.group, ...addresses].map((address) => ({ address, port, inAll: false, scopeOf }));
     this.endpoints.setDestinations(destinations);
     this.sources = addresses;
-    this.endpoints.setSources(addresses, false);
+    // Corosync 3.1 takes any source here. But another cluster may share the group, and have the same node ids and ring ids.
+    this.endpoints.setSources(addresses, blockUnlistedIps);
     return new Map(peers.map(({ nodeId }, index) => [nodeId, GROUP + 1 + index]));
   }
 

@@ -8,7 +8,7 @@
  * | 3      | u8   | type                                               |
  * | 4      | u8   | encapsulated: 2 normal, 1 recovery; 0 if not MCAST |
  * | 5      | u32  | sender; 0 in a leave message                       |
- * | 9      | u32  | target, never read                                 |
+ * | 9      | u32  | target, never read; it carries the cluster tag     |
  */
 export const HEADER_BYTES = 13;
 export const MAGIC = 0xc070;
