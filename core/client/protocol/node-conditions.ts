@@ -45,12 +45,19 @@ export const MEMBERSHIP = defineConditions({
     text: 'packets from {addresses} are rejected, as the nodelist has no such address: a removed node that is still quorate means split brain, so power one side off; otherwise add that node and reload, or stop the sender',
     notes:
       'See [split brain](cluster/changes.md#split-brain-after-a-recovery). It may also be NAT, or another cluster ' +
-      'on this multicast address. The warning lasts a minute.',
+      'on this multicast address, which needs its own `mcastaddr`. The warning lasts a minute.',
   },
   'satellite-id-in-use': {
     severity: 'warning',
     text: 'a machine at {address} is refused as satellite {node}, because the one at {holder} has that id; give each its own nodeid and key',
     notes: 'The cause is often a cloned machine. The warning ends 20 s after the last attempt.',
+  },
+  'satellite-lost': {
+    severity: 'warning',
+    text: 'the cluster has lost {satellites}; check each machine, its network and its choraled',
+    notes:
+      'A satellite was silent until it was [gone](network/satellites.md#failure-behaviour). The warning ends when it returns, ' +
+      'when you add it to `satellites.refuse`, or after an hour.',
   },
   'satellite-without-parent': {
     severity: 'critical',

@@ -41,6 +41,8 @@ export interface CpgDependencies {
   readonly zeroCopy?: ZeroCopyMemory;
   /** `ring` is a remote ring, as on a satellite: client requests wait for it, and groups are not synchronized here. */
   readonly isRemote?: boolean;
+  /** Whether the group with this name is closed to this node's programs. */
+  readonly refusesJoin?: (group: string) => boolean;
 }
 
 const MERGING: RequestMerging = {
@@ -102,7 +104,7 @@ export class CpgEngine implements ServiceEngine {
   private outside: OutsideNodes | undefined;
   private ringMembers: ReadonlySet<number> = new Set();
 
-  constructor({ ring, clock, logger, zeroCopy, isRemote }: CpgDependencies) {
+  constructor({ ring, clock, logger, zeroCopy, isRemote, refusesJoin }: CpgDependencies) {
     this.ring = ring;
     this.membership = new Membership(ring.nodeId, (group) => {
       this.holds.groupChanged(group);
@@ -136,6 +138,7 @@ export class CpgEngine implements ServiceEngine {
       find,
       this.synchronization,
       this.holds,
+      refusesJoin,
     );
     this.requests = requests.handlers;
     this.lists = requests.lists;

@@ -77,6 +77,7 @@ export class CpgRequests {
     private readonly find: FindProcesses,
     sync: { readonly allReadLists: boolean },
     private readonly holds: Holds,
+    private readonly refusesJoin?: (group: string) => boolean,
   ) {
     this.lists = new Lists(sync, ring, outbox, (...message) => this.multicastData(...message));
     const answer =
@@ -121,6 +122,7 @@ export class CpgRequests {
     const name = nameAt(request, 16);
     if (isCarrierGroup(name)) return ERR_INVALID_PARAM;
     if (this.denies(connection.client, 'write', name)) return ERR_ACCESS;
+    if (this.refusesJoin?.(decoder.decode(name)) === true) return ERR_NOT_SUPPORTED;
     const key = keyOf(name);
     const pid = request.u32(152);
     const flags = request.u32(160);

@@ -1,11 +1,13 @@
 import { printable } from '../../../base/printable.js';
 import { right, tableOf } from '../../../client/command/table.js';
-import { openSatellites, type MoveSatellites, type SatelliteInfo } from '../client/index.js';
+import { openSatellites, type SatelliteInfo } from '../client/index.js';
 import { formatTime } from '../../../base/log-line.js';
-import { withRemedy, withService } from '../../../client/command/context.js';
-import { positive, show, withJson, type JsonOption } from '../../../client/command/options.js';
+import { followService, timeoutOf, withRemedy, withService } from '../../../client/command/context.js';
+import { show, withJson, type JsonOption } from '../../../client/command/options.js';
 import type { Style } from '../../../client/command/style.js';
 import type { CommandFamily } from '../../../client/command/command-io.js';
+import { nodeIdOf } from '../../../services/cmap/cli/cluster-nodes.js';
+import { move } from './move.js';
 
 export const satellitesFamily: CommandFamily = (program, { io, daemon }) => {
   const satellites = program
@@ -26,24 +28,22 @@ export const satellitesFamily: CommandFamily = (program, { io, daemon }) => {
   });
   satellites
     .command('move')
-    .argument('[satellite...]', 'node ids (default: all satellites)', several)
-    .option('--from <node>', 'only the satellites of this ring node, for example before stopping it', positive)
-    .option('--to <node>', 'the new parent (default: the ring node with the fewest satellites)', positive)
+    .argument('[satellite...]', 'names or node ids (default: all satellites)')
+    .option('--from <node>', 'only the satellites of this ring node, for example before stopping it')
+    .option('--to <node>', 'the new parent (default: the ring node with the fewest satellites)')
     .summary('move satellites to other ring nodes')
     .description(
       'Moves satellites to other ring nodes, transparently to their programs. Without arguments or options, it balances the ' +
-        'satellites evenly across the ring nodes.',
+        'satellites evenly across the ring nodes. It waits for the moves, and fails if a satellite that you have named stays.',
     )
-    .action(async (ids: readonly number[], nodes: Pick<MoveSatellites, 'from' | 'to'>) => {
-      const asked = await withService(daemon(), open, (client) => client.move({ ...nodes, satellites: ids }));
-      io.out(asked === 0 ? 'no satellite needs to move' : `moving ${asked}: see chorale satellites`);
+    .action(async (names: readonly string[], { from, to }: { readonly from?: string; readonly to?: string }) => {
+      const nodes = {
+        ...(from !== undefined && { from: await nodeIdOf(daemon(), from) }),
+        ...(to !== undefined && { to: await nodeIdOf(daemon(), to) }),
+      };
+      io.out(await followService(daemon(), open, (client) => move(client, names, nodes, timeoutOf(daemon()))));
     });
 };
-
-/** Collects a variadic argument. */
-function several(text: string, before: readonly number[] = []): readonly number[] {
-  return [...before, positive(text)];
-}
 
 const open = withRemedy(
   openSatellites,

@@ -1,3 +1,4 @@
+import { CsErrorCode } from '../../../base/errors.js';
 import type { MessageView } from '../../../base/message-view.js';
 import { requestMessage } from '../../../client/protocol/client-message.js';
 import { RESPONSE_HEADER } from '../../../client/protocol/packet.js';
@@ -45,7 +46,10 @@ export interface MoveSatellites {
 
 /** A client of the satellite table, available on satellites and on ring nodes that accept them. */
 export class SatellitesClient extends ServiceClient<SatelliteInfo> {
-  protected readonly hints = new Map<number, string>();
+  protected readonly hints = new Map<number, string>([
+    [CsErrorCode.ERR_NOT_EXIST, ': a satellite is unknown, or a node is not a member that accepts satellites.'],
+    [CsErrorCode.ERR_ACCESS, ": only a ring node can move satellites, and only for its daemon's administrators."],
+  ]);
 
   /** All satellites, by node id. */
   async list(options?: CallOptions): Promise<SatelliteInfo[]> {

@@ -1,3 +1,5 @@
+import type { Condition } from '../../../base/conditions.js';
+import { isAmong } from '../../../base/node-ids.js';
 import type { ClusterConfig } from '../../../daemon/config/model.js';
 import { provide } from '../../../host/contract/capabilities.js';
 import { loadNative } from '../../../platform/native.js';
@@ -25,7 +27,7 @@ export const satelliteServerPart = definePart('satellite server', {
         open: (listener) => server.open(user, listener),
       })),
       extendOverview: (overview) => withSatellites(daemon.node, overview),
-      conditions: () => daemon.node.host.engine(SATELLITE_PARENT)?.conflicts.conditions ?? [],
+      conditions: () => conditionsOf(daemon),
       keyFilesChanged: () => server.setRules(rulesOf(daemon.config.satellites!)),
       prepareReload: (next) => next.satellites && rulesOf(next.satellites),
       commitReload: (_next, rules) => rules && server.setRules(rules),
@@ -44,6 +46,13 @@ export const satelliteServerPart = definePart('satellite server', {
     }),
   },
 });
+
+function conditionsOf({ node, config }: PartContext): Condition[] {
+  const engine = node.host.engine(SATELLITE_PARENT);
+  if (engine === undefined) return [];
+  const { refused } = config.satellites!;
+  return [...engine.conflicts.conditions, ...engine.lost.conditions((nodeId) => !isAmong(refused, nodeId))];
+}
 
 function servicesOf(daemon: PartContext): Plugin[] {
   const { satellites, quorum } = daemon.config;

@@ -27,6 +27,7 @@ import { CpgEngine } from '../../../services/cpg/engine.js';
 import { ProcessTable, type Group } from '../../../services/cpg/processes.js';
 import type { FindProcesses } from '../../../services/cpg/requests.js';
 import type { CpgConnection } from '../../../services/cpg/connection.js';
+import { pacemakerFilter } from './pacemaker.js';
 import { subjectOf } from './proxy-queue.js';
 
 /** Queries the parent. The answer is a cs_error and data. */
@@ -85,7 +86,13 @@ export class SatelliteCpgEngine extends CpgEngine {
 
   constructor({ nodeId, clock, logger }: SatelliteCpgDependencies) {
     const outgoing = new Outgoing(clock);
-    super({ ring: linkRing(nodeId, outgoing), clock, logger, isRemote: true });
+    super({
+      ring: linkRing(nodeId, outgoing),
+      clock,
+      logger,
+      isRemote: true,
+      refusesJoin: pacemakerFilter(clock, logger),
+    });
     this.nodeId = nodeId;
     this.log = logger;
     this.outgoing = outgoing;

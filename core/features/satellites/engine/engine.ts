@@ -42,6 +42,7 @@ import type { VotequorumEngine } from '../../../services/votequorum/engine.js';
 import { announcementOf } from './forwarded-services.js';
 import { SatelliteGroups } from './groups.js';
 import { IdConflicts } from './id-conflicts.js';
+import { LostSatellites } from './lost-satellites.js';
 import { movesOf, type Move } from './moves.js';
 import { GRANTED_REQUESTS, SatelliteRequests, pageOf } from './requests.js';
 import { RingNews } from './ring-news.js';
@@ -99,6 +100,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   readonly grantedRequests = GRANTED_REQUESTS;
   readonly administrativeRequests = { [SatelliteRequest.MOVE]: 'move satellites' };
   readonly conflicts: IdConflicts;
+  readonly lost: LostSatellites;
   private readonly map: Icmap;
   private readonly cpg: CpgEngine;
   private readonly evs: EvsEngine | undefined;
@@ -135,6 +137,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     // No catch-up: satellites wait for the ring change, which must end with synchronization.
     super(context, { ...SATELLITES_SERVICE, catchUp: false, requireQuorum: false, safe: false }, new SatelliteTable());
     this.conflicts = new IdConflicts(this.clock, this.log);
+    this.lost = new LostSatellites(this.clock);
     ({ cpg: this.cpg, evs: this.evs, quorum: this.quorum, votequorum: this.votequorum } = uses);
     this.map = uses.cmap.map;
     this.serve(Orders.attach, ({ name, address, resumes, ...link }, { node, time }) => {
@@ -378,7 +381,10 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
 
   protected override expired(key: string): void {
     const nodeId = Number(key);
-    if (this.state.satellites.get(nodeId)?.attached !== false) return;
+    const record = this.state.satellites.get(nodeId);
+    if (record?.attached !== false) return;
+    // The satellites of a partition without quorum have moved to the other one.
+    if (this.quorum.quorate) this.lost.add(record);
     this.giveUp(nodeId, [...this.participants.keys()][0]!);
     this.publish(nodeId);
   }
@@ -530,10 +536,13 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       for (const name of ['name', 'parent', 'state']) this.map.delete(`runtime.satellites.${nodeId}.${name}`);
       this.order({ kind: 'forgotten', nodeId });
       this.programs.tell({ ...before!, attached: false }, true);
-      this.log.log('notice', `satellite ${nodeId} (${before!.name}) is gone`);
+      const text = `satellite ${nodeId} (${before!.name}) is gone`;
+      if (this.lost.has(nodeId)) this.log.log('warning', `${text}: it has stopped answering`);
+      else this.log.log('notice', text);
       return;
     }
     this.shown.set(nodeId, record);
+    this.lost.returned(nodeId);
     this.publishKeys(record);
     this.sendHolder(record);
     this.updateServer(record);

@@ -22,6 +22,7 @@ import {
   type QuorumState,
 } from '../link/entries.js';
 import { Answer, Wish, type ParentInfo, type Welcome } from '../link/handshake.js';
+import { leastLoaded } from '../link/parent-choice.js';
 import { writeName } from '../link/group-entries.js';
 import { readTunnel, writeTunnel, type TunnelEntry } from '../link/tunnel-entries.js';
 import { NOWHERE, type Place } from '../../../replication/order-log/place.js';
@@ -315,7 +316,8 @@ export class Satellite implements LinkOwner {
     });
   }
 
-  private begin(failed: (refusals: readonly Refusal[]) => void): void {
+  /** @param chosen the parents to try, instead of all */
+  private begin(failed: (refusals: readonly Refusal[]) => void, chosen?: readonly StreamAddress[]): void {
     const { clock, name } = this.options;
     const { run, wish, resumes } = this;
     // With a position, the parents take this daemon for the holder of its id, which another may be that began in the same second.
@@ -323,7 +325,7 @@ export class Satellite implements LinkOwner {
     this.search?.stop();
     this.search = new Search({
       clock,
-      addresses: this.candidates(),
+      addresses: chosen ?? this.candidates(),
       open: (address, owner) =>
         new ParentLink(this.options, address, { run, link: ++this.links, wish, name, place, resumes }, owner),
       mayResumeAt: (parent) => this.options.cpg?.mayResumeAt(parent) ?? true,
@@ -333,13 +335,24 @@ export class Satellite implements LinkOwner {
       },
       found: (link) => {
         this.search = undefined;
-        this.taken(link);
+        const better = chosen === undefined ? this.betterThan(link.welcome!) : undefined;
+        if (better === undefined) return this.taken(link);
+        link.close();
+        // This satellite may reach only the parents of its own file.
+        this.begin(failed, [better, link.address]);
       },
       failed: (refusals) => {
         this.search = undefined;
         failed(refusals);
       },
     });
+  }
+
+  /** A satellite learns the parents' loads only from its first answer. */
+  private betterThan({ parent, parents }: Welcome): StreamAddress | undefined {
+    if (this.linkStatus.parent !== 0 || this.options.prefers?.() === true) return undefined;
+    const best = leastLoaded(parents, parent);
+    return best === undefined || best.nodeId === parent ? undefined : addressOf(best.address);
   }
 
   private taken(link: ParentLink): void {

@@ -1,3 +1,4 @@
+import { lengthOf } from '../../../client/protocol/operations.js';
 import type { Feed, EncryptedFrames } from './feed.js';
 import type { OrderReader, Reading } from './order-reader.js';
 import type { SatelliteLink } from './satellite-link.js';
@@ -22,6 +23,7 @@ export class Batches {
     if (batch === undefined || batch.reading.named.has(nodeId)) {
       const reading = order.read();
       if (!reading.named.has(nodeId) && this.byStart.size < MAX_CACHED) this.byStart.set(start, { reading });
+      link.groupBytes += lengthOf(reading.bodies);
       link.send(reading);
       return reading.bodies.length > 0;
     }
@@ -29,6 +31,7 @@ export class Batches {
     const { bodies } = reading;
     order.skip(reading);
     if (bodies.length === 0) return false;
+    link.groupBytes += lengthOf(bodies);
     if (bodies[0]!.length < MIN_SHARED_BYTES) link.send(reading);
     else this.feed.sendBatch(link, (batch.encrypted ??= this.feed.encrypt(bodies, true)));
     return true;

@@ -22,6 +22,8 @@ export class SatelliteLink {
   leaseFrom = -Infinity;
   /** The weight of the tunnel entries that are not yet reported as sent. */
   tunnelWeight = 0;
+  /** The bytes of group entries that were written to it. */
+  groupBytes = 0;
   /** Undefined until the satellite has sent FOLLOW. */
   order: OrderReader | undefined;
   readonly encryptor: FrameEncryptor;

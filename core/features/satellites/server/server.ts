@@ -16,7 +16,8 @@ import {
   type Entry,
   type KeyChange,
 } from '../link/entries.js';
-import { Answer, Wish, type Hello, type ParentInfo } from '../link/handshake.js';
+import { Answer, Wish, isTaken, type Hello, type ParentInfo, type Welcome } from '../link/handshake.js';
+import { leastLoaded } from '../link/parent-choice.js';
 import { TUNNEL_WINDOW, readTunnel, weightOf, writeTunnel, type TunnelEntry } from '../link/tunnel-entries.js';
 import { beginOf, isNowhere } from '../../../replication/order-log/place.js';
 import { Batches } from './batches.js';
@@ -116,11 +117,7 @@ export class SatelliteServer {
       clock,
       cipher,
       rules: () => this.rules,
-      answer: (nodeId, hello, address) => ({
-        answer: this.decide(nodeId, hello, address),
-        parent: options.nodeId,
-        parents: this.parents,
-      }),
+      answer: (nodeId, hello, address) => this.welcome(nodeId, hello, address),
       begun: (link, frame) => this.begun(link, frame),
       warn: (text) => this.log('warning', text),
     });
@@ -252,6 +249,18 @@ export class SatelliteServer {
     if (!this.isAllowed(id.nodeId)) return 'it is refused now';
     const hasKey = [this.rules.master, this.rules.secondMaster].some((key) => key && sameBytes(key, master));
     return hasKey ? undefined : 'its master key is no longer configured';
+  }
+
+  private welcome(nodeId: number, hello: Hello, address: string): Welcome {
+    const { parents } = this;
+    const { nodeId: parent } = this.options;
+    const answer = this.decide(nodeId, hello, address);
+    // The ring counts a satellite up to a second later. Those that start meanwhile must not all choose the same parent.
+    if (isTaken(answer) && isNowhere(hello.place)) {
+      const chosen = leastLoaded(parents, parent);
+      this.parents = parents.map((one) => (one === chosen ? { ...one, satellites: one.satellites + 1 } : one));
+    }
+    return { answer, parent, parents };
   }
 
   private decide(nodeId: number, hello: Hello, address: string): Answer {

@@ -1,4 +1,4 @@
-import { silentLogger } from '../../../../core/base/logger.js';
+import type { Logger } from '../../../../core/base/logger.js';
 import { satelliteKey } from '../../../../core/base/satellite-keys.js';
 import { CpgClient } from '../../../../core/services/cpg/client/client.js';
 import { provide, type Capabilities } from '../../../../core/host/contract/capabilities.js';
@@ -91,7 +91,8 @@ export abstract class Satellites {
     const words: { at: number; quorate: boolean; members: readonly number[] }[] = [];
     const log: string[] = [];
     const clock = new VirtualClock(streams.scheduler, clockRate);
-    const cpg = new SatelliteCpgEngine({ nodeId, clock, logger: silentLogger });
+    const logger: Logger = { enabled: () => true, log: (severity, text) => log.push(`${severity} ${text}`) };
+    const cpg = new SatelliteCpgEngine({ nodeId, clock, logger });
     const connections: EngineConnection[] = [];
     const program = (pid = connections.length + 1): CpgClient => {
       const connection = new EngineConnection(cpg, cpg.requestRoom!, { id: connections.length + 1, pid });
@@ -104,7 +105,7 @@ export abstract class Satellites {
       cipher: sodiumCipher,
       streams: streams.of(hostOf(nodeId)),
       entropy: this.random.split(`${nodeId}`),
-      log: { enabled: () => true, log: (severity, text) => log.push(`${severity} ${text}`) },
+      log: logger,
       nodeId,
       name: `machine-${nodeId}`,
       key: satelliteKey(sodiumCipher, MASTER, nodeId),

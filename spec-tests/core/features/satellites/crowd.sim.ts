@@ -52,7 +52,9 @@ describe('satellites: many', function () {
     const { cluster } = around;
     await around.formed();
     const parents = () => [{ host: hostOf(1), port: PORT }];
-    const satellites = Array.from({ length: 40 }, (_, i) => around.satellite(1001 + i, { parents }));
+    const satellites = Array.from({ length: 40 }, (_, i) =>
+      around.satellite(1001 + i, { parents, prefers: () => true }),
+    );
     await cluster.run(3000);
     const near = [await Member.on(cluster, 1, 10), await Member.on(cluster, 2, 20)];
     const all = [...near, ...satellites.map((satellite, i) => new Member(`${1001 + i}.1`, satellite.program()))];

@@ -49,7 +49,7 @@ describe('satellites: process groups when a satellite restarts', () => {
       cluster.partition([1, 2], [3]);
       await cluster.run(4000);
       const { run: before } = around.tableOf(2)[0]!;
-      around.satellite(1001, { parents });
+      around.satellite(1001, { parents, prefers: () => true });
       // Its parent learns that with the ring's order, and says something with the next token.
       while (around.tableOf(2)[0]!.run === before) await cluster.run(0.01);
       while (tokenOnDemand && !near.changes.includes('-1001.1 (node down): 1.1')) await cluster.run(0.01);

@@ -117,7 +117,10 @@ class ReadersRun extends Satellites {
       rings.start(...rings.nodeIds.filter((nodeId) => this.episode !== 'lateSender' || nodeId !== this.senderNode));
       await rings.connected();
       for (const nodeId of SATELLITES) {
-        const { satellite, cpg } = this.satellite(nodeId, { parents: () => [{ host: hostOf(1), port: PORT }] });
+        const { satellite, cpg } = this.satellite(nodeId, {
+          parents: () => [{ host: hostOf(1), port: PORT }],
+          prefers: () => true,
+        });
         this.hubs.set(nodeId, hubOf(cpg));
         await rings.until(() => satellite.quorate, 'the satellite is attached');
       }
@@ -303,11 +306,12 @@ class ReadersRun extends Satellites {
     this.check(got === sender.sent, COMPLETE, `${got} of ${sender.sent} messages of a program that has exited arrived`);
   }
 
+  /** The link is slower than the flood, but one of a local network. */
   private async slowLink(): Promise<void> {
     await this.member(this.readerNode);
-    this.streams.limitRate(hostOf(this.readerNode), this.choice.between(2800, 3500));
-    await this.flooder();
-    await this.rings.run(2000);
+    this.streams.limitRate(hostOf(this.readerNode), this.choice.between(14_000, 15_000));
+    (await this.flooder()).sendRate = 3 * FLOOD;
+    await this.rings.run(1000);
   }
 
   private async loseReader(fault: (reader: PacedMember) => void): Promise<void> {
