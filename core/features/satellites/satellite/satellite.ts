@@ -114,6 +114,8 @@ export class Satellite implements LinkOwner {
   private hurriesUntil = -Infinity;
   private wish: Wish = Wish.QUORATE;
   private others: readonly ParentInfo[] = [];
+  /** The addresses of all parents so far. One that was absent at the last handshake may be the only one left after a rolling restart. */
+  private readonly everKnown = new Map<number, string>();
   private wanted = 0;
   private place: Place = NOWHERE;
   /** The satellite's position in the total order. */
@@ -332,6 +334,7 @@ export class Satellite implements LinkOwner {
       isTooOld: (parent) => clock.now() < (this.tooOldUntil.get(parent) ?? -Infinity),
       told: ({ parents }: Welcome) => {
         if (parents.length > 0) this.others = parents;
+        for (const { nodeId, address } of parents) this.everKnown.set(nodeId, address);
       },
       found: (link) => {
         this.search = undefined;
@@ -457,6 +460,9 @@ export class Satellite implements LinkOwner {
       .sort((a, b) => a.satellites - b.satellites)
       .flatMap(({ address }) => addressOf(address) ?? []);
     const all = this.options.prefers?.() === true ? [...parents(), ...known] : [...known, ...mixed(parents())];
+    all.push(
+      ...[...this.everKnown].flatMap(([nodeId, address]) => (nodeId === present ? [] : (addressOf(address) ?? []))),
+    );
     return all.filter(
       ({ host, port }, i) => all.findIndex((other) => other.host === host && other.port === port) === i,
     );

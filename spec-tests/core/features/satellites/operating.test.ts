@@ -40,6 +40,22 @@ describe('satellites in operation', () => {
       });
     }
 
+    it('find a parent that was absent at their last handshake', async () => {
+      const { cluster } = around;
+      const { satellite } = around.satellite(1001, ONE_PARENT);
+      await cluster.run(1000);
+      cluster.crash(2);
+      await cluster.formed(1, 3);
+      cluster.streams.cut(hostOf(1), hostOf(1001));
+      await cluster.run(6000);
+      expect(satellite.linkStatus.parent).to.equal(3);
+      cluster.start(2);
+      await cluster.formed(1, 2, 3);
+      cluster.streams.cut(hostOf(3), hostOf(1001));
+      await cluster.run(15_000);
+      expect([satellite.linkStatus.parent, satellite.quorate]).to.deep.equal([2, true]);
+    });
+
     it('stay there if they prefer it, or reach no other', async () => {
       for (const node of [2, 3]) around.cluster.streams.cut(hostOf(node), hostOf(1003));
       for (const nodeId of [1001, 1002]) around.satellite(nodeId, { ...ONE_PARENT, prefers: () => true });
