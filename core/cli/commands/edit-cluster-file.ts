@@ -3,6 +3,7 @@ import { failed } from '../../client/command/context.js';
 import { ConfigText } from '../../daemon/config/config-text.js';
 import { ConfigError } from '../../daemon/config/errors.js';
 import type { ConfigEditOptions } from '../../features/management/cli/edit-file.js';
+import type { Caller } from '../../features/management/cli/manage.js';
 
 export type { ConfigEditOptions };
 
@@ -35,7 +36,7 @@ export async function editClusterConfig(
  * @internal
  */
 export async function pushClusterConfig(
-  context: CommandContext,
+  context: Caller,
   { file, allowDown, force, dryRun }: ConfigEditOptions & { readonly file?: string | undefined } = {},
 ): Promise<{ readonly version: number; readonly notes: readonly string[]; readonly refusal?: string }> {
   const { requestPush } = await import('../../features/management/cli/manage.js');

@@ -26,6 +26,9 @@ import { isUnitOf, untilStopped } from './local-daemon.js';
 import { readNodeRows } from './node-rows.js';
 import { manageWithProgress } from './progress.js';
 
+/** The daemon to ask, and the output for its progress. */
+export type Caller = Pick<CommandContext, 'daemon'> & { readonly io: Pick<CommandContext['io'], 'err'> };
+
 export interface TokenOptions extends JsonOption {
   readonly count: number;
   readonly ttl: number;
@@ -105,7 +108,7 @@ export async function requestPush(
   kind: 'push' | 'rollback',
   file: string | undefined,
   options: Pick<PushOptions, 'allowDown' | 'force' | 'dryRun' | 'reverses'>,
-  context: CommandContext,
+  context: Caller,
 ): Promise<PushReply> {
   const { allowDown = false, force = false, dryRun, reverses } = options;
   const { COROSYNC_LDAP_BINDDN: name, COROSYNC_LDAP_BINDPWD: password = '' } = process.env;
@@ -151,7 +154,7 @@ async function readEdited(file: string): Promise<Buffer> {
 }
 
 /** The daemon waits for a catch-up or a handover for as long as that takes, so only --timeout limits a change. */
-export async function ask<Request extends ManageRequest>(request: Request, { io, daemon }: CommandContext) {
+export async function ask<Request extends ManageRequest>(request: Request, { io, daemon }: Caller) {
   const choice = daemon();
   const work = (control: ControlClient) =>
     manageWithProgress(control, { ...request, user: userName() }, choice, io.err);

@@ -1,6 +1,14 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { CommandError, addressText, followService, printable, withControl, withService } from 'chorale/sdk/cli';
+import {
+  CommandError,
+  addressText,
+  followService,
+  printable,
+  pushClusterConfig,
+  withControl,
+  withService,
+} from 'chorale/sdk/cli';
 import { CmanClient, CmanError } from '../../client.js';
 import { Errno } from '../../libcman/protocol.js';
 import { STATES, byId, nodeLines, nodesOf, spaced, statusLines, statusOf, type ListedNode } from '../lines.js';
@@ -78,7 +86,8 @@ export const cmanTool: Tool = {
     '  status          show the cluster, its votes and this node',
     '  nodes           list the nodes (-a, -n, -F)',
     "  services        show the fence domain and the DLM's lockspaces",
-    '  version         show the version of the configuration, or load a new one (-r, -S)',
+    '  version         show the version of the configuration, or load a new one (-r, -S); "force" lets that',
+    '                  stop work',
     '  wait            wait until this node is a member (-q, -t)',
     '  join            start the daemon (-w, -q, -t, and options that override the configuration)',
     '  leave           hand over the work, and stop the daemon (-w, -t); "remove" lowers the expected votes,',
@@ -195,11 +204,14 @@ async function listNodes(cman: CmanClient, args: Arguments): Promise<string[]> {
   return Promise.all(byId(nodes).map(lineOf));
 }
 
-async function version({ options }: Arguments, context: ToolContext): Promise<void> {
+async function version({ options, words }: Arguments, context: ToolContext): Promise<void> {
   const { protocol, configuration } = await ask(context, "can't get version", (cman) => cman.version());
   if (!('r' in options)) return context.out(`${protocol} config ${configuration}\n`);
+  const force = words.includes('force');
+  const caller = { daemon: () => context.daemon, io: { err: (line: string) => context.err(causeLine(line)) } };
   try {
-    await withControl(context.daemon, (control) => control.reload({}));
+    if ('S' in options) await withControl(context.daemon, (control) => control.reload(force ? { force } : {}));
+    else (await pushClusterConfig(caller, { allowDown: true, force })).notes.forEach(caller.io.err);
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     throw new ToolError('cman_tool: Error loading configuration in corosync/cman', error);
