@@ -60,17 +60,22 @@ describe('the migration from cman, by the commands of its guide', function () {
     // The hosts reach no mirror and run no sshd. They have the agents, and share /srv.
     await onAll(`cd /mnt && ${installation!.replace(/^apt-get install (\S+).*\n/, 'dpkg --install $1 && ')}`);
     await onAll('cp /srv/fence_site /usr/local/sbin');
-    await hosts.exec(1, `sed 's|<cman |&keyfile="/etc/cluster/authkey" |' /srv/cluster.conf > /etc/cluster/cluster.conf`);
+    await hosts.exec(
+      1,
+      `sed 's|<cman |&keyfile="/etc/cluster/authkey" |' /srv/cluster.conf > /etc/cluster/cluster.conf`,
+    );
     await hosts.follow(1, key!.replace(/^scp (.*) n2:.*/m, 'mkdir /srv/n2 && cp $1 /srv/n2'));
     await hosts.exec(2, 'cp -p /srv/n2/* /etc/cluster');
     for (const output of await onAll(`${check} 2>&1`)) expect(output).to.include('/etc/cluster/cluster.conf');
   });
 
   it('starts the cluster and its service', async () => {
-    const [start, checks] = blocksOf(PAGE, 'Switching');
+    const [start, checks, shown] = blocksOf(PAGE, 'Switching');
     await onAll(start!);
     for (const line of checks!.split('\n')) await repeated(line);
     await hosts.untilShown(1, '/usr/sbin/clustat -fx', 'state_str="started" flags="0" flags_str="" owner="n1"');
+    const plain = (text: string): string => text.replace(/ @ .*| +$/gm, '').trim();
+    expect(plain(await hosts.exec(1, 'clustat'))).to.equal(plain(shown!));
   });
 
   it('distributes a new version of the file', async () => {
@@ -101,7 +106,9 @@ describe('the migration from cman, by the commands of its guide', function () {
 
   it("keeps an original's file, and removes only its own links", async () => {
     await hosts.exec(1, 'dpkg --remove chorale && test ! -L /usr/sbin/clustat && cp /bin/echo /usr/sbin/clustat');
-    expect(await hosts.exec(1, 'dpkg --install /mnt/chorale_*.deb')).to.include('/usr/sbin/clustat exists, and is kept');
+    expect(await hosts.exec(1, 'dpkg --install /mnt/chorale_*.deb')).to.include(
+      '/usr/sbin/clustat exists, and is kept',
+    );
     // npm's command is this file.
     expect(await hosts.exec(1, '/usr/lib/chorale/packaging/cman/clustat.js original')).to.equal('original\n');
     await hosts.exec(1, 'dpkg --remove chorale && cmp /bin/echo /usr/sbin/clustat && test ! -L /usr/sbin/cman_tool');
