@@ -8,6 +8,7 @@ import { outlastsStop } from '../configuration/resource-type.js';
 import type { AgentCall, AgentResult, ResourceAgents } from '../node/types.js';
 import { MAPPINGS, mappedPath } from './mappings.js';
 import { prepare } from './queries.js';
+import { instanceOf } from './servers.js';
 
 /** An OCF agent needs a time limit, even where the configuration has none. */
 const ADVISED_TIMEOUT_MS = 60_000;
@@ -139,7 +140,7 @@ export class InstalledAgents implements ResourceAgents {
     return {
       agent: { kind: 'ocf', path: mappedPath(agent.root, mapping), root: agent.root },
       action: action === 'recover' && type === 'nfsclient' ? 'start' : ocfAction,
-      environment: { OCF_RESOURCE_INSTANCE: translated.instance ?? resource.id.replace(/[^\w.-]/g, '_') },
+      environment: { OCF_RESOURCE_INSTANCE: translated.instance ?? instanceOf(call) },
       parameters: Object.fromEntries(given),
       depth: translated.depth ?? 0,
     };

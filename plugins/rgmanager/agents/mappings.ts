@@ -1,6 +1,7 @@
 import { flagOf } from '../configuration/findings.js';
 import type { AgentCall } from '../node/types.js';
 import { nfsExport, nfsServer, prepareExport, prepareServer } from './nfs.js';
+import { SERVER_MAPPINGS } from './servers.js';
 
 export type Values = Readonly<Record<string, string | undefined>>;
 
@@ -19,7 +20,7 @@ export interface Preparation {
   readonly variables: Readonly<Record<string, string>>;
 }
 
-interface Mapping {
+export interface Mapping {
   /** Of the provider `heartbeat`. */
   readonly agent: string;
   readonly translate: (values: Values, call: AgentCall) => Translation;
@@ -40,6 +41,7 @@ export const MAPPINGS: Readonly<Record<string, Mapping>> = {
   vm: { agent: 'VirtualDomain', translate: machine, prepare: findDefinition },
   nfsclient: { agent: 'exportfs', translate: nfsExport, prepare: prepareExport },
   nfsserver: { agent: 'nfsserver', translate: nfsServer, prepare: prepareServer },
+  ...SERVER_MAPPINGS,
 };
 
 export function mappedPath(root: string, { agent }: Mapping): string {

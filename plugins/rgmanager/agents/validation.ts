@@ -29,6 +29,11 @@ const WITHOUT_EFFECT: Readonly<Record<string, string>> = {
   sleeptime: 'remove it, because the stop of an address does not wait',
   disable_rdisc: 'remove it, because rdisc is never restarted',
   use_findmnt: 'remove it, because mounts are read from the kernel',
+  named_sdb: 'use a DLZ module of named',
+  named_working_dir: 'set "directory" in the configuration of named',
+  update_source: 'set "notify-source" and "transfer-source" in the configuration of named',
+  nmbd_options: 'nmbd is not started, so add <systemd name="nmbd"/> if clients need NetBIOS names',
+  workgroup: 'set it in the configuration of Samba',
 };
 
 /** Checks the values that Chorale translates itself. Other agents check their own. */
@@ -42,6 +47,7 @@ export function checkParameters({ element, type, values }: Definition, findings:
   if (kind !== 'mapped' && !(kind === 'none' && ['service', 'nfsexport'].includes(element[0]))) return;
   const read = findings.values(element, values);
   FLAGS.forEach(read.flag);
+  for (const name of ['startup_wait', 'shutdown_wait']) read.count(name);
   for (const name of ['file', 'mountpoint'])
     if (values[name]?.startsWith('/') === false) refuse(name, 'an absolute path');
   if (element[0] === 'ip' && !isAddress(values['address']!))

@@ -25,6 +25,13 @@ const atPath = (programs: string[]): Need => ({ programs, remedy: 'install it, o
 const isOn = (name: string) => (resource: Resource) => flagOf(resource.parameters[name]) === true;
 const isCifs = ({ parameters }: Resource): boolean => parameters['fstype'] === 'cifs';
 
+const ofServer = (types: string[], name: string, ...programs: string[]): Need => ({
+  ...ofPackage(name),
+  programs,
+  types,
+  applies: ({ agent }) => agent.kind === 'mapped',
+});
+
 /** Agents declare no programs, and most carry on without one: `ip` announces no address, and `lvm` takes a living owner for dead. */
 const NEEDS: readonly Need[] = [
   {
@@ -57,6 +64,16 @@ const NEEDS: readonly Need[] = [
   { ...ofPackage('nfs-common', 'mount.nfs'), types: ['netfs'], applies: (one) => !isCifs(one) },
   { ...ofPackage('cifs-utils', 'mount.cifs'), types: ['netfs'], applies: isCifs },
   { ...ofPackage('libvirt-clients'), programs: ['virsh', 'xm'], types: ['vm'] },
+  ofServer(['apache'], 'apache2', 'apache2', 'httpd'),
+  ofServer(['apache'], 'wget', 'wget', 'curl'),
+  ofServer(['mysql'], 'mariadb-server', 'mysqld_safe'),
+  ofServer(['postgres-8'], 'postgresql', 'pg_ctlcluster', 'pg_ctl'),
+  ofServer(['named'], 'bind9', 'named'),
+  ofServer(['openldap'], 'slapd', 'slapd'),
+  ofServer(['openldap'], 'ldap-utils', 'ldapsearch'),
+  ofServer(['tomcat-5', 'tomcat-6'], 'tomcat10', 'java'),
+  ofServer(['tomcat-5', 'tomcat-6'], 'wget', 'wget'),
+  ofServer(['samba', 'smb'], 'samba', 'smbd'),
 ];
 
 /** All resources of a type share one `agent`. */

@@ -36,6 +36,37 @@ function mountActions(readInterval: number, writeInterval: number): Action[] {
   return [action('start', 900), action('stop', 30), ...checks];
 }
 
+const preset = (name: string, value: string): Parameter => ({ name, default: value });
+
+/** By type: the attributes besides those of every server. The defaults are Red Hat's, which a file relies on. */
+const SERVERS: Readonly<Record<string, readonly Parameter[]>> = {
+  apache: [preset('server_root', '/etc/httpd'), preset('config_file', 'conf/httpd.conf'), ...optional('httpd', 'httpd_options')],
+  mysql: [preset('config_file', '/etc/my.cnf'), ...optional('listen_address', 'mysqld_options', 'startup_wait')],
+  'postgres-8': [
+    preset('config_file', '/var/lib/pgsql/data/postgresql.conf'),
+    preset('postmaster_user', 'postgres'),
+    preset('postmaster_options', '-D /var/lib/pgsql/data'),
+    ...optional('startup_wait'),
+  ],
+  named: [preset('config_file', '/etc/named.conf'), ...optional('named_options', 'named_working_dir', 'named_sdb', 'update_source')],
+  openldap: [preset('config_file', '/etc/openldap/slapd.conf'), preset('url_list', 'ldap:///'), ...optional('slapd_options')],
+  'tomcat-5': [preset('config_file', '/etc/tomcat5/tomcat5.conf'), ...optional('tomcat_user', 'catalina_options', 'catalina_base')],
+  'tomcat-6': [preset('config_file', '/etc/tomcat6/tomcat6.conf')],
+  samba: [preset('config_file', '/etc/samba/smb.conf'), ...optional('smbd_options', 'nmbd_options')],
+  smb: optional('workgroup'),
+};
+
+function serverType(agent: ResourceType['agent'], name: string, parameters: readonly Parameter[]): ResourceType {
+  const interval = name === 'samba' || name === 'smb' ? 30 : 60;
+  return {
+    agent,
+    parameters: [NAME, ...parameters, ...optional('shutdown_wait', 'service_name')],
+    // A database may have to recover at its start.
+    actions: [action('start', 300), action('stop', 120), action('status', 60, interval)],
+    isServer: true,
+  };
+}
+
 /** The types that need none of rgmanager's agents. They have the attributes, levels and intervals of those agents. */
 export function builtInTypes(ocfRoot = OCF_ROOT): Map<string, ResourceType> {
   const agent = { kind: 'mapped', root: ocfRoot } as const;
@@ -140,5 +171,6 @@ export function builtInTypes(ocfRoot = OCF_ROOT): Map<string, ResourceType> {
       maxInstances: 1,
     },
   };
+  for (const [name, parameters] of Object.entries(SERVERS)) types[name] = serverType(agent, name, parameters);
   return new Map(Object.entries(types));
 }

@@ -34,6 +34,8 @@ export interface ResourceType {
   /** The parameters, also inherited ones, that identify a resource in place of its name. */
   readonly identity?: readonly string[];
   readonly children?: readonly ChildRule[];
+  /** It gets the addresses that its service starts before it, and its agent needs time limits. */
+  readonly isServer?: boolean;
   /** Missing: no limit. */
   readonly maxInstances?: number | undefined;
   /** Both default to true. */

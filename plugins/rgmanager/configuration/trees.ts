@@ -6,6 +6,8 @@ import { POLICY_ATTRIBUTES, type ChildRule } from './resource-type.js';
 import type { Action, Limit, Resource } from './types.js';
 
 const ACTION_NAMES = ['start', 'stop', 'status', 'recover', 'reconfig', 'migrate'];
+/** The attributes that give a server more time for an action. */
+const WAITS: Readonly<Record<string, string>> = { start: 'startup_wait', stop: 'shutdown_wait' };
 const NO_LEVEL = 101;
 
 /** An element of a tree with its definition. */
@@ -26,6 +28,8 @@ export class Trees {
   /** By resource id. */
   private readonly places = new Map<string, ClusterElement[]>();
   private readonly nfs: NfsRules;
+  /** The resources of the tree that is being built, which start before the next one. */
+  private earlier: Pick<Resource, 'type' | 'parameters'>[] = [];
 
   constructor(
     private readonly definitions: Definitions,
@@ -53,7 +57,9 @@ export class Trees {
 
   build({ element, definition, children }: Place, parent?: Ancestor): Resource {
     const { type, defaults } = definition;
-    const parameters = parametersOf(definition, parent);
+    if (parent === undefined) this.earlier = [];
+    const parameters = { ...parametersOf(definition, parent), ...(type.isServer && this.surroundings) };
+    this.earlier.push({ type: element[0], parameters });
     const id = idOf(definition, parameters);
     for (const { name, inherit, required } of type.parameters)
       if (required && !(name in parameters))
@@ -81,7 +87,7 @@ export class Trees {
         .map(({ name }) => name),
       actions: this.actionsOf(definition, element),
       // OCF agents wait without end, and rely on being killed.
-      enforceTimeouts: own.flag('__enforce_timeouts') ?? (type.agent.kind === 'ocf' || type.agent.kind === 'systemd'),
+      enforceTimeouts: own.flag('__enforce_timeouts') ?? (type.isServer || ['ocf', 'systemd'].includes(type.agent.kind)),
       isShared,
       ...(own.flag('__keep_processes') === true && { keepsProcesses: true }),
       ...(subtree && { subtree }),
@@ -89,6 +95,15 @@ export class Trees {
       ...(failureLimit && { failureLimit }),
       children: start.map((child) => this.build(child, { type: element[0], parameters, parent })),
       stopOrder: stop,
+    };
+  }
+
+  /** As under the original agents, a server listens on its service's addresses, so it restarts when they change. */
+  private get surroundings(): Resource['parameters'] {
+    const addresses = this.earlier.flatMap(({ type, parameters }) => (type === 'ip' ? parameters['address']!.split('/')[0]! : []));
+    return {
+      ...(addresses.length > 0 && { service_addresses: addresses.join(' ') }),
+      ...(this.earlier.some(({ parameters }) => 'mountpoint' in parameters) && { service_storage: '1' }),
     };
   }
 
@@ -112,9 +127,14 @@ export class Trees {
     return 'independent';
   }
 
-  private actionsOf({ type, defaults, element: defining }: Definition, element: ClusterElement): readonly Action[] {
+  private actionsOf({ type, defaults, values, element: defining }: Definition, element: ClusterElement): readonly Action[] {
     const overrides = childrenOf([...new Set([...(defaults ? [defaults] : []), defining, element])], 'action');
-    return overrides.reduce((actions, override) => this.overridden(actions, override), type.actions);
+    const waited = (action: Action): Action => {
+      const seconds = Number(values[WAITS[action.name] ?? '']) || 0;
+      return { ...action, timeoutMs: action.timeoutMs + 1000 * Math.max(0, seconds) };
+    };
+    const own = type.isServer ? type.actions.map(waited) : type.actions;
+    return overrides.reduce((actions, override) => this.overridden(actions, override), own);
   }
 
   private overridden(actions: readonly Action[], element: ClusterElement): readonly Action[] {
