@@ -20,6 +20,7 @@ import {
   type ServiceEngine,
   type Sockets,
   type SyncParticipant,
+  type Timer,
 } from 'chorale/sdk/engine';
 import { SERVICE_IDS, responseMessage, type MessageView } from 'chorale/sdk/library';
 import { serveCcs } from './ccs/server.js';
@@ -61,6 +62,8 @@ export const SERVICE = { id: SERVICE_IDS.cman, name: 'cman' } as const;
 const HEADER = 16;
 /** The directory in which libcman expects its sockets. */
 const RUN_DIRECTORY = '/var/run';
+/** A node that starts during a change of the configuration has the new file first, and waits this long for the members. */
+const AHEAD_MS = 60_000;
 /** The destination when there is no multicast address. */
 const BROADCAST = Uint8Array.of(255, 255, 255, 255);
 
@@ -101,6 +104,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   private readonly portHolders = new Set<() => boolean>();
   private configuration: CmanConfiguration;
   private readonly catchUp: CatchUp;
+  private readonly wait: Timer;
   private hasRing = false;
   private isIntroduced = false;
   /** The nodes that left in the last transitional configuration. */
@@ -122,6 +126,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       decide: (report) => uses.seat.decide(report),
       stateChanged: () => this.notify(eventPacket(Reason.STATE_CHANGE, Number(this.membership.isQuorate))),
       isOutdated: (version, id) => this.catchUp.seen(version, id),
+      introduce: () => this.introduceAgain(() => undefined),
       end: (cause) => this.end(cause),
       nowUs,
     });
@@ -150,6 +155,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       read: (done, file) => this.read(done, file),
     };
     this.updates = new ConfigurationUpdates(updating);
+    this.wait = clock.timer(() => this.membership.endWait());
     this.catchUp = new CatchUp({
       ...updating,
       retryMs: () => this.configuration.reloadRetryMs,
@@ -246,6 +252,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     this.shutdown.close();
     this.membership.device?.close();
     this.catchUp.stop();
+    this.wait.stop();
   }
 
   /** The quorum device's vote for the previous ring counts until the device has evaluated the new one. */
@@ -292,6 +299,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
 
   syncActivate(): void {
     this.membership.synchronized();
+    if (this.membership.isAhead) this.wait.start(AHEAD_MS);
     this.barriers.membersChanged();
     this.updates.membersChanged();
   }
@@ -422,7 +430,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
         membership.introduced(sender, decodeTransition(message, at));
         return;
       case Notice.PROPOSAL:
-        this.updates.proposed(sender, decodeProposal(message, at));
+        if (!membership.isAhead) this.updates.proposed(sender, decodeProposal(message, at));
         return;
       case Notice.ANSWER:
         this.updates.answered(sender, decodeAnswer(message, at));

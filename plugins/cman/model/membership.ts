@@ -15,6 +15,8 @@ export interface MembershipListener {
   stateChanged(): void;
   /** Another node has a newer configuration. */
   isOutdated(version: number, nodeId: number): void;
+  /** Announces this node's votes and version again. */
+  introduce(): void;
   /** Stops the daemon. */
   end(cause: string): void;
   nowUs(): bigint;
@@ -51,6 +53,10 @@ export class Membership {
   private clusterVersion = 0;
   /** By sender: the introductions that `clusterVersion` decides. That is known only when all nodes have introduced themselves. */
   private readonly undecided = new Map<CmanNode, Transition>();
+  /** The nodes of this ring that have started with a newer configuration, and become members when this node has it too. */
+  private readonly ahead = new Map<CmanNode, Transition>();
+  /** This node is one of those, and stays without quorum until the others have introduced themselves with its version. */
+  isAhead = false;
   /** The sequence number of the ring whose messages are being delivered. */
   messageRing = 0;
   /** The votes and rules before a change that other nodes may not have delivered. */
@@ -92,6 +98,12 @@ export class Membership {
     this.own.expectedVotes = configuration.expectedVotes;
     this.expectAtMost(configuration.expectedVotes);
     this.recount(true);
+    const reached = [...this.ahead].filter(([, { configVersion }]) => configVersion <= configuration.version);
+    for (const [node, transition] of reached) {
+      this.ahead.delete(node);
+      this.admit(node, transition);
+    }
+    if (reached.length > 0) this.listener.introduce();
   }
 
   ringChanged({ kind, left, members, ringId }: Configuration): void {
@@ -102,6 +114,8 @@ export class Membership {
       this.messageRing = ringId.seq;
       this.clusterVersion = 0;
       this.undecided.clear();
+      this.ahead.clear();
+      this.isAhead = false;
       for (const id of members) this.nodes.seen(id);
       return;
     }
@@ -145,6 +159,7 @@ export class Membership {
     if (!this.hasNewerNewcomer(transition)) this.admit(node, transition);
     else if (this.synchronizing) this.undecided.set(node, transition);
     else this.admitUnlessAhead(node, transition);
+    if (this.isAhead && this.undecided.size === 0) this.synchronized();
   }
 
   private admit(node: CmanNode, transition: Transition): void {
@@ -276,6 +291,7 @@ export class Membership {
     for (const [node, transition] of this.undecided)
       if (!this.admitUnlessAhead(node, transition) && this.isFirst) return;
     this.undecided.clear();
+    this.isAhead = false;
     if (this.nodes.members.length > 1) this.isFirst = false;
     this.synchronizing = false;
     this.publish();
@@ -302,17 +318,26 @@ export class Membership {
   }
 
   /**
-   * A node that starts with a newer configuration than the running cluster's must not stop that, so it ends. A member that has missed a
+   * A node that starts with a newer configuration than the running cluster's must not stop that, so it waits. A member that has missed a
    * reload does not stand for the cluster: it has to catch up anyway.
    */
   private admitUnlessAhead(node: CmanNode, transition: Transition): boolean {
     const version = this.isFirst ? this.configuration.version : transition.configVersion;
     const isAhead = version > this.clusterVersion;
-    const text = `has version ${version} of the configuration: ${adviceFor(this.clusterVersion)}`;
+    const text = `has version ${version} of the configuration, and waits for the cluster, which uses version ${this.clusterVersion}`;
     if (!isAhead) this.admit(node, transition);
-    else if (this.isFirst) this.listener.end(`this node ${text}`);
-    else this.log.log('error', `node ${node.id} ${text}`);
+    else if (this.isFirst) this.isAhead = true;
+    else this.ahead.set(node, transition);
+    if (isAhead) this.log.log('warning', `${this.isFirst ? 'this node' : `node ${node.id}`} ${text}`);
     return !isAhead;
+  }
+
+  /** No reload has brought the cluster to this node's version. */
+  endWait(): void {
+    if (!this.isAhead) return;
+    const { version } = this.configuration;
+    if (version <= this.clusterVersion) this.synchronized();
+    else this.listener.end(`this node has version ${version} of the configuration: ${adviceFor(this.clusterVersion)}`);
   }
 
   /** Prevents the merge of two partitions whose clients have diverged state. */

@@ -54,7 +54,7 @@ id "$user" >/dev/null 2>&1 && echo "user=$user" || echo user=bind`;
 
 const OPENLDAP = `
 locate "$config" /etc/openldap/slapd.conf /etc/ldap/slapd.d
-give pidfile "$(sed -n 's/^\\(pidfile\\|olcPidFile:\\)[ \\t]*//p' "$file" "$file/cn=config.ldif" 2>/dev/null | tr -d '"' | tail -n 1)"
+give pidfile "$(cat "$file" "$file/cn=config.ldif" 2>/dev/null | sed -n 's/^\\(pidfile\\|olcPidFile:\\)[ \\t]*//p' | tr -d '"' | tail -n 1)"
 case $user:$file in :/etc/ldap/*) user=openldap ;; :*) user=root ;; esac
 id "$user" >/dev/null 2>&1 || user=openldap
 give user "$user"; give group "$(id -gn "$user" 2>/dev/null)"`;
@@ -65,7 +65,7 @@ const TOMCAT = `
 [ -x "$CATALINA_HOME/bin/catalina.sh" ] || CATALINA_HOME=$(dirname "$(newest /usr/share/tomcat[0-9]*/bin/catalina.sh)")/..
 CATALINA_HOME=$(realpath "$CATALINA_HOME") base=\${base:-$CATALINA_BASE}
 case $base in '' | /usr/share/tomcat[56]) [ -e "$base/conf/server.xml" ] || base=/var/lib/\${CATALINA_HOME##*/} ;; esac
-[ -x "$JAVA_HOME/bin/java" ] || JAVA_HOME=$(realpath /usr/bin/java | sed 's,/bin/java$,,')
+[ -x "\${JAVA_HOME:-/none}/bin/java" ] || JAVA_HOME=$(realpath /usr/bin/java | sed 's,/bin/java$,,')
 user=\${user:-\${TOMCAT_USER:-tomcat}}
 ! starting || install -d -o "$user" "$run" || exit 1
 give home "$CATALINA_HOME"; give base "$base"; give user "$user"; give java_home "$JAVA_HOME"; give java_options "$JAVA_OPTS"; give options "$CATALINA_OPTS"`;
@@ -137,7 +137,9 @@ const openldap: Mapping = {
   translate: (values, call) => {
     const hosts = addressesOf(values).map((address) => (address.includes(':') ? `[${address}]` : address));
     const bound = (url: string): string[] =>
-      hosts.length > 0 && /^ldaps?:\/\/(?:[:/]|$)/.test(url) ? hosts.map((host) => url.replace('//', `//${host}`)) : [url];
+      hosts.length > 0 && /^ldaps?:\/\/(?:[:/]|$)/.test(url)
+        ? hosts.map((host) => url.replace('//', `//${host}`))
+        : [url];
     return {
       parameters: {
         config: values['file'],
@@ -178,7 +180,9 @@ const tomcat: Mapping = {
 const samba: Mapping = {
   agent: 'anything',
   prepare: (_values, call) =>
-    call.action === 'start' ? preparation('mkdir -p /run/samba "$run"', call, { run: `/run/${instanceOf(call)}` }) : undefined,
+    call.action === 'start'
+      ? preparation('mkdir -p /run/samba "$run"', call, { run: `/run/${instanceOf(call)}` })
+      : undefined,
   translate: (values, call) => {
     const { name = '', config_file: file = `/etc/samba/smb.conf.${name}` } = values;
     const addresses = addressesOf(values).join(',');
@@ -220,12 +224,13 @@ export function instanceOf({ resource }: AgentCall): string {
 
 function preparation(script: string, { action }: AgentCall, given: Values): Preparation {
   const variables = Object.entries(given).map(([name, value = '']) => [name, value] as const);
-  return { script: LOCATE + script, variables: { action, ...Object.fromEntries(variables) } };
+  return { script: `${LOCATE}\n${script}`, variables: { action, ...Object.fromEntries(variables) } };
 }
 
 const addressesOf = ({ service_addresses: addresses }: Values): string[] => addresses?.split(' ') ?? [];
 
-const words = (...parts: (string | false | undefined)[]): string | undefined => parts.filter(Boolean).join(' ') || undefined;
+const words = (...parts: (string | false | undefined)[]): string | undefined =>
+  parts.filter(Boolean).join(' ') || undefined;
 
 /** Takes an option with a value, such as `-D DIR`, out of a command line. */
 function option(line = '', letter: string): { value: string | undefined; rest: string | undefined } {

@@ -40,7 +40,11 @@ const preset = (name: string, value: string): Parameter => ({ name, default: val
 
 /** By type: the attributes besides those of every server. The defaults are Red Hat's, which a file relies on. */
 const SERVERS: Readonly<Record<string, readonly Parameter[]>> = {
-  apache: [preset('server_root', '/etc/httpd'), preset('config_file', 'conf/httpd.conf'), ...optional('httpd', 'httpd_options')],
+  apache: [
+    preset('server_root', '/etc/httpd'),
+    preset('config_file', 'conf/httpd.conf'),
+    ...optional('httpd', 'httpd_options'),
+  ],
   mysql: [preset('config_file', '/etc/my.cnf'), ...optional('listen_address', 'mysqld_options', 'startup_wait')],
   'postgres-8': [
     preset('config_file', '/var/lib/pgsql/data/postgresql.conf'),
@@ -48,9 +52,19 @@ const SERVERS: Readonly<Record<string, readonly Parameter[]>> = {
     preset('postmaster_options', '-D /var/lib/pgsql/data'),
     ...optional('startup_wait'),
   ],
-  named: [preset('config_file', '/etc/named.conf'), ...optional('named_options', 'named_working_dir', 'named_sdb', 'update_source')],
-  openldap: [preset('config_file', '/etc/openldap/slapd.conf'), preset('url_list', 'ldap:///'), ...optional('slapd_options')],
-  'tomcat-5': [preset('config_file', '/etc/tomcat5/tomcat5.conf'), ...optional('tomcat_user', 'catalina_options', 'catalina_base')],
+  named: [
+    preset('config_file', '/etc/named.conf'),
+    ...optional('named_options', 'named_working_dir', 'named_sdb', 'update_source'),
+  ],
+  openldap: [
+    preset('config_file', '/etc/openldap/slapd.conf'),
+    preset('url_list', 'ldap:///'),
+    ...optional('slapd_options'),
+  ],
+  'tomcat-5': [
+    preset('config_file', '/etc/tomcat5/tomcat5.conf'),
+    ...optional('tomcat_user', 'catalina_options', 'catalina_base'),
+  ],
   'tomcat-6': [preset('config_file', '/etc/tomcat6/tomcat6.conf')],
   samba: [preset('config_file', '/etc/samba/smb.conf'), ...optional('smbd_options', 'nmbd_options')],
   smb: optional('workgroup'),

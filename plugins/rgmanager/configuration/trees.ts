@@ -87,7 +87,8 @@ export class Trees {
         .map(({ name }) => name),
       actions: this.actionsOf(definition, element),
       // OCF agents wait without end, and rely on being killed.
-      enforceTimeouts: own.flag('__enforce_timeouts') ?? (type.isServer || ['ocf', 'systemd'].includes(type.agent.kind)),
+      enforceTimeouts:
+        own.flag('__enforce_timeouts') ?? (type.isServer || ['ocf', 'systemd'].includes(type.agent.kind)),
       isShared,
       ...(own.flag('__keep_processes') === true && { keepsProcesses: true }),
       ...(subtree && { subtree }),
@@ -100,7 +101,9 @@ export class Trees {
 
   /** As under the original agents, a server listens on its service's addresses, so it restarts when they change. */
   private get surroundings(): Resource['parameters'] {
-    const addresses = this.earlier.flatMap(({ type, parameters }) => (type === 'ip' ? parameters['address']!.split('/')[0]! : []));
+    const addresses = this.earlier.flatMap(({ type, parameters }) =>
+      type === 'ip' ? parameters['address']!.split('/')[0]! : [],
+    );
     return {
       ...(addresses.length > 0 && { service_addresses: addresses.join(' ') }),
       ...(this.earlier.some(({ parameters }) => 'mountpoint' in parameters) && { service_storage: '1' }),
@@ -127,7 +130,10 @@ export class Trees {
     return 'independent';
   }
 
-  private actionsOf({ type, defaults, values, element: defining }: Definition, element: ClusterElement): readonly Action[] {
+  private actionsOf(
+    { type, defaults, values, element: defining }: Definition,
+    element: ClusterElement,
+  ): readonly Action[] {
     const overrides = childrenOf([...new Set([...(defaults ? [defaults] : []), defining, element])], 'action');
     const waited = (action: Action): Action => {
       const seconds = Number(values[WAITS[action.name] ?? '']) || 0;

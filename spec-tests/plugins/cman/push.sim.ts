@@ -74,6 +74,21 @@ describe('a pushed cluster.conf', () => {
     await expectEverywhere(fileOf(2), 2);
   });
 
+  it('admits a node that has started with it before the members use it', async () => {
+    await form();
+    cluster.crash(3);
+    cluster.machine(3).configuration = fileOf(2);
+    await cluster.formed(1, 2);
+    await cluster.start(3);
+    await cluster.run(5000);
+    expect(cluster.nodeIds.map(isQuorate)).to.deep.equal([true, true, false]);
+    await cluster.settled(push(fileOf(2)));
+    await expectEverywhere(fileOf(2), 2);
+    cluster.crash(1);
+    await cluster.run(65_000);
+    expect([2, 3].map(isQuorate)).to.deep.equal([true, true]);
+  });
+
   it('ends on all nodes or on none, whenever a node fails during the push', async () => {
     const outcomes = new Set<number>();
     for (const [victim, delayMs] of [1, 3].flatMap((id) => [3, 16, 24, 60].map((ms) => [id, ms] as const))) {

@@ -70,6 +70,20 @@ exit $(cat ${directory}/code)\n`;
     rmSync(directory, { recursive: true });
   });
 
+  it("starts a server with its own settings, on its service's addresses", async () => {
+    for (const agent of ['IPaddr2', 'pgsql', 'slapd']) writeAgent(`ocf/resource.d/heartbeat/${agent}`);
+    writeFileSync(join(directory, 'pg.conf'), "#port = 1\nport = 5440 # ours\ndata_directory = '/srv/real'\n");
+    const [, postgres, slapd] = await started(`
+      <postgres-8 name="db" config_file="${directory}/pg.conf" postmaster_options="-D /srv/pg -N 50"/>
+      <openldap name="dir" config_file="/srv/slapd.conf" url_list="ldap:/// ldaps://:637 ldapi:///"/>
+      <ip address="192.0.2.10/24" monitor_link="0"/>`);
+    expect(postgres).to.include({ pgdata: '/srv/real', pgport: '5440', start_opt: '-h 192.0.2.10 -N 50' });
+    expect(slapd).to.include({
+      config: '/srv/slapd.conf',
+      services: 'ldap://192.0.2.10/ ldaps://192.0.2.10:637 ldapi:///',
+    });
+  });
+
   it('warns of fencing="no" in the check of the file', async () => {
     expect((await check('')).warnings).to.deep.equal([]);
     attributes += ' fencing="no"';

@@ -52,7 +52,9 @@ describe("rgmanager's server types on Debian's agents and servers, in namespaces
       mount -t tmpfs none /var/log; install -d -o tomcat /var/log/tomcat10; mkdir /var/log/apache2 /var/log/samba
       ip link add lan type veth peer name switch; ip address add 192.0.2.1/24 dev lan
       for link in lo lan switch; do ip link set $link up; done`);
-    real = new RealAgents(['nsenter', ...enter]);
+    // Unlike the daemon, these agents' runner waits until nothing holds their output, and MariaDB's parent does.
+    const buffered = 'out=$(mktemp -p /run); "$@" > $out 2>&1; code=$?; cat $out; exit $code';
+    real = new RealAgents(['nsenter', ...enter, 'sh', '-c', buffered, 'sh']);
   });
 
   afterEach(async () => {
@@ -73,7 +75,11 @@ describe("rgmanager's server types on Debian's agents and servers, in namespaces
       expect([await real.probe(service), await real.act('stop', service)]).to.deep.equal(['stopped', 'ok']);
       inside(setup);
       expect(await real.act('start', service)).to.equal('ok');
-      await eventually(listener, () => listeners().some((one) => one.replace('0.0.0.0:80', '*:80') === listener), 120_000);
+      await eventually(
+        listener,
+        () => listeners().some((one) => one.replace('0.0.0.0:80', '*:80') === listener),
+        120_000,
+      );
       expect(await real.probe(service)).to.equal('running');
       expect([await real.act('stop', service), await real.probe(service)]).to.deep.equal(['ok', 'stopped']);
       expect(inside('ss -Hltn')).to.equal('');
