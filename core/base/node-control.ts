@@ -15,7 +15,7 @@ export interface NextConfiguration extends Pick<ConfigurationView, 'get' | 'keys
 /** Replaces the node's own reload. On failure `done` gets the reason. */
 export type ReloadOrder = (done: (problem?: string) => void) => void;
 
-/** @internal cman's order also gets a pushed cluster.conf, in base64. */
+/** @internal An order may also take a pushed cluster.conf, in base64. */
 export type PushOrder = (done: (problem?: string) => void, file?: string) => void;
 
 /** Examines a configuration before it is applied. `done` must be called once, with the reason if it is refused. */

@@ -2,6 +2,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { text as readAll } from 'node:stream/consumers';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ConfigError, formatProblem } from '../daemon/config/errors.js';
+import { runsClusterConf } from '../daemon/config/cluster-conf/in-use.js';
 import { thisHost } from '../daemon/config/host.js';
 import { loadConfig } from '../daemon/config/load.js';
 import type { ClusterConfig } from '../daemon/config/model.js';
@@ -33,9 +34,9 @@ export function collectPluginErrors(): void {
 
 /** Checks a configuration and the host's prerequisites as the daemon would, without starting or creating anything. */
 export async function checkConfiguration(file: string, instance: string | undefined): Promise<CheckResult> {
-  const { exitCode, lines, isCman } = await checkNode(file, instance);
-  // The validator names the old daemons of a cman node, whose switch takes other steps.
-  const corosync = isCman ? undefined : runningCorosync();
+  const { exitCode, lines, isSuite } = await checkNode(file, instance);
+  // The validator names the old daemons for a cluster.conf, whose switch takes other steps.
+  const corosync = isSuite ? undefined : runningCorosync();
   if (corosync === undefined) return { exitCode, lines };
   // An instance with other ports can run beside Corosync.
   const text = corosyncIsRunning(corosync);
@@ -72,7 +73,7 @@ async function restartFaults({ source, instance, workingDirectory, running }: Re
   }
 }
 
-async function checkNode(file: string, instance: string | undefined): Promise<CheckResult & { isCman?: boolean }> {
+async function checkNode(file: string, instance: string | undefined): Promise<CheckResult & { isSuite?: boolean }> {
   try {
     const { config, warnings } = await loadConfig(file, thisHost(instance));
     const running = pidOfRunning(config);
@@ -81,13 +82,13 @@ async function checkNode(file: string, instance: string | undefined): Promise<Ch
     const others = faults.filter((fault) => !errors.includes(fault));
     const notes = [...warnings, ...textsOf(others)].map((warning) => `warning: ${warning}`);
     const exitCode = errors[0]?.exitCode;
-    const isCman = config.quorum.provider === 'quorum_cman';
+    const isSuite = runsClusterConf(config);
     if (exitCode !== undefined)
-      return { exitCode, isCman, lines: [...notes, ...errors.flatMap(({ text }) => text.split('\n'))] };
+      return { exitCode, isSuite, lines: [...notes, ...errors.flatMap(({ text }) => text.split('\n'))] };
     const good = `${config.file}: good: ${roleOf(config).describe(config)}`;
     return {
       exitCode: 0,
-      isCman,
+      isSuite,
       lines: [...notes, running === undefined ? good : `${good}, which runs with pid ${running}`],
     };
   } catch (error) {

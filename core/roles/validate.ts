@@ -10,6 +10,7 @@ import { decodeConfig } from '../platform/text/decode.js';
 import { printable } from '../base/printable.js';
 import { DUTIES } from '../daemon/config/cluster-conf/duties.js';
 import { runtimeEntries } from '../daemon/config/entries.js';
+import { runsClusterConf } from '../daemon/config/cluster-conf/in-use.js';
 import { thisHost } from '../daemon/config/host.js';
 import type { ClusterConfig } from '../daemon/config/model.js';
 import { isLocalAddress } from '../daemon/config/node-addresses.js';
@@ -83,9 +84,9 @@ export async function validate(candidate: Candidate, installed?: Installed): Pro
   return [...faults.filter((fault) => !isRepeated(fault)), ...ofPlugins.faults];
 }
 
-/** The names of the cluster suite's daemons that run on this host, if the configuration is for cman. */
-function runningOriginals({ quorum }: ClusterConfig): string[] {
-  if (quorum.provider !== 'quorum_cman') return [];
+/** The names of the cluster suite's daemons that run on this host, if the configuration is a cluster.conf. */
+function runningOriginals(config: ClusterConfig): string[] {
+  if (!runsClusterConf(config)) return [];
   const daemons = DUTIES.map(({ original }) => original).filter((name) => findProcess(name) !== undefined);
   return runningCorosync() === undefined ? daemons : ['corosync', ...daemons];
 }

@@ -24,7 +24,7 @@ import { judgePush } from './verdict.js';
 const NEW_FILE = 'the new file';
 const BY_HAND = 'copy it to all nodes yourself, and run "chorale reload"';
 
-/** Serves `chorale config push` for a cluster.conf. cman carries the file, and decides whether the nodes switch. */
+/** Serves `chorale config push` for a cluster.conf. The service that has taken over the reloads carries the file, and decides whether the nodes switch. */
 export function distributionOf(daemon: PartContext, uses: ManagementUses, host = localConfigHost): Part {
   const distribution = new Distribution(daemon, uses, host);
   uses.reloader.exchange = distribution;
@@ -187,7 +187,7 @@ class Distribution implements FileExchange {
   private objectionTo(text: string): string | undefined {
     const exposure = this.uses.exposure.reason();
     if (exposure !== undefined)
-      return `the ring is not encrypted, so it carries no cluster.conf: add <cman keyfile="FILE"> with a key of "chorale keygen", or <totem secauth="off"/> to trust the network. For this version, ${BY_HAND}`;
+      return `the ring is not encrypted, so it carries no cluster.conf: add <totem keyfile="FILE"> with a key of "chorale keygen", or <totem secauth="off"/> to trust the network. For this version, ${BY_HAND}`;
     const isRecorded = this.daemon.config.entries.some(
       ({ path, value }) => path === 'system.flight_recorder' && value !== 'no',
     );

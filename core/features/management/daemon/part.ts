@@ -1,5 +1,4 @@
-import { CLUSTER_DOCUMENT_KEY } from '../../../base/cluster-document.js';
-import type { ClusterConfig } from '../../../daemon/config/model.js';
+import { runsClusterConf } from '../../../daemon/config/cluster-conf/in-use.js';
 import { definePart, later, type Part, type Injected } from '../../../daemon/parts/part.js';
 import { dependencies } from '../../../daemon/parts/dependencies.js';
 import { exposurePart } from '../../../daemon/parts/exposure.js';
@@ -19,11 +18,6 @@ export const MANAGEMENT_USES = {
   validation: later(validationPart),
 };
 export type ManagementUses = Injected<typeof MANAGEMENT_USES>;
-
-/** Whether cman switches the nodes to a new version of a cluster.conf. */
-export function runsClusterConf({ quorum, entries }: ClusterConfig): boolean {
-  return quorum.provider === 'quorum_cman' && entries.some(({ path }) => path === CLUSTER_DOCUMENT_KEY);
-}
 
 const load = () => import('./management.js');
 

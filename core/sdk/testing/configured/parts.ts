@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { messageOf } from '../../../base/errors.js';
 import { type StoredStates, diskDirectoryOf, snapshotDirectoryOf } from '../../../base/service-disk.js';
+import { runsClusterConf } from '../../../daemon/config/cluster-conf/in-use.js';
 import type { Encryption } from '../../../daemon/config/encryption.js';
 import type { ClusterConfig } from '../../../daemon/config/model.js';
 import { discoversNodes } from '../../../daemon/config/nodes.js';
@@ -26,7 +27,7 @@ import { Validation, validationPart } from '../../../daemon/parts/validation.js'
 import { tuningLimitsOf } from '../../../daemon/tuning-limits.js';
 import { distributionOf } from '../../../features/management/daemon/distribution.js';
 import { managementOf } from '../../../features/management/daemon/management.js';
-import { managementPart, MANAGEMENT_USES, runsClusterConf } from '../../../features/management/daemon/part.js';
+import { managementPart, MANAGEMENT_USES } from '../../../features/management/daemon/part.js';
 import { DEFAULT_NETMTU } from '../../../daemon/node/node-options.js';
 import { DEPLOYMENTS } from '../../../client/protocol/deployment.js';
 import { ringNode } from '../../../roles/ring-node.js';
