@@ -14,6 +14,11 @@ export interface Condition {
   readonly severity: ConditionSeverity;
   readonly text: string;
   readonly remedy?: string;
+  /**
+   * @internal The conditions that explain this one, which the status folds below the first that is present. Each line is a code, and
+   * optionally words that the text of that condition must have.
+   */
+  readonly follows?: string;
 }
 
 /** A row of a table of conditions. */
@@ -23,6 +28,8 @@ export interface ConditionDefinition {
   readonly text: string;
   /** The advice of `chorale doctor`, for a text that does not end with its own after a semicolon. */
   readonly remedy?: string;
+  /** @internal The lines of `Condition.follows`. They may have the placeholders of the text. */
+  readonly follows?: readonly string[];
   /** Markdown for a manual that is written from the table. */
   readonly notes?: string;
 }
@@ -55,17 +62,22 @@ export function defineConditions<const Rows extends Readonly<Record<string, Cond
     rows,
     raise(code, ...[values]) {
       if (!Object.hasOwn(rows, code)) throw new TypeError(`condition ${code} is not declared; add it to its table`);
-      const { severity, text, remedy } = rows[code]!;
+      const { severity, text, remedy, follows } = rows[code]!;
       // A missing value must not hide the condition, so its placeholder stays.
-      const filled = text.replace(PLACEHOLDER, (whole, name: string) =>
-        String(Reflect.get(values ?? {}, name) ?? whole),
-      );
-      return { code, severity, text: filled, ...(remedy !== undefined && { remedy }) };
+      const fill = (pattern: string): string =>
+        pattern.replace(PLACEHOLDER, (whole, name: string) => String(Reflect.get(values ?? {}, name) ?? whole));
+      return {
+        code,
+        severity,
+        text: fill(text),
+        ...(remedy !== undefined && { remedy }),
+        ...(follows && { follows: follows.map(fill).join('\n') }),
+      };
     },
   };
 }
 
-export function checkCondition({ code, severity, text, remedy = '' }: Condition): void {
+export function checkCondition({ code, severity, text, remedy = '' }: Omit<Condition, 'follows'>): void {
   const bad = (field: string, found: unknown, wanted: string): TypeError =>
     new TypeError(`the ${field} is ${JSON.stringify(found)}; give ${wanted}`);
   if (typeof code !== 'string' || !CODE.test(code))

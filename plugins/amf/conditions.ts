@@ -3,6 +3,7 @@ import { defineConditions } from 'chorale/sdk/engine';
 export const AMF = defineConditions({
   'amf-starts-nothing': {
     severity: 'critical',
+    follows: ['state-directory-unwritable', 'quorum-lost'],
     text: 'AMF starts nothing on this node, because {obstacle}',
     notes:
       "Either [another partition may be active](data/durable-state.md#when-a-service-waits), the start records' disk " +
@@ -15,11 +16,13 @@ export const AMF = defineConditions({
   },
   'amf-leftover-active': {
     severity: 'critical',
+    follows: ['node-absent ({host})'],
     text: '{components} may still be active on {host}: stop it by hand, or run chorale fence node {host}',
     notes: 'Its [work waits](failover/applications.md#leftovers-in-amf).',
   },
   'amf-change-not-stored': {
     severity: 'warning',
+    follows: ['state-directory-unwritable', 'quorum-lost'],
     text: 'a change of AMF is not stored, and would be lost if all nodes stopped: {cause}',
     notes: 'See [what is stored](failover/applications.md#what-is-stored).',
   },

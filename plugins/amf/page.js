@@ -19,7 +19,7 @@ let el, state, plain, mayOperate;
 export default function draw(amf, page) {
   ({ el, state, plain, mayOperate } = page);
   const title = el('h2', {}, 'Applications');
-  const { applications = [], nodes = [] } = amf;
+  const { applications = [], nodes = [], history = [] } = amf;
   if (applications.length === 0) return [title, el('p', {}, 'AMF is loaded and has no applications yet.')];
   const item = (thing, how, ...inside) =>
     el(
@@ -60,9 +60,13 @@ export default function draw(amf, page) {
   );
   const rows = applications.filter(({ summary }) => summary !== undefined).map(rowOf);
   if (rows.length === 0) return [title, tree];
+  const events = history
+    .toReversed()
+    .map(({ timeMs, text }) => el('li', {}, el('time', {}, new Date(timeMs).toLocaleString()), ` ${text}`));
   return [
     title,
     page.table(['Application', 'State', 'Node', 'Since', 'Why'], rows),
+    events.length === 0 ? '' : el('ol', { class: 'changes', 'aria-label': 'Application events, newest first' }, events),
     el('details', {}, el('summary', {}, 'Units, components and nodes'), tree),
   ];
 }

@@ -16,10 +16,11 @@ export function conditionsOf(
     failedLeftovers = [],
     recordedPasswords = [],
     workloadWarnings = [],
+    plainName = (name) => name,
   }: Partial<AmfEngine> = {},
 ): Condition[] {
-  const failed = applications.flatMap((one) => one.failed);
-  const looping = applications.flatMap((one) => one.crashLooping);
+  const failed = applications.flatMap((one) => one.failed).map(plainName);
+  const looping = applications.flatMap((one) => one.crashLooping).map(plainName);
   const warnings: Condition[] = [];
   const obstacle = quorum?.obstacle ?? recordFailure ?? missingText;
   if (obstacle !== undefined) warnings.push(AMF.raise('amf-starts-nothing', { obstacle }));
@@ -29,7 +30,7 @@ export function conditionsOf(
   }
   if (looping.length > 0) warnings.push(AMF.raise('amf-crash-loop', { components: listOf(looping) }));
   for (const { host, components } of failedLeftovers)
-    warnings.push(AMF.raise('amf-leftover-active', { components: listOf(components), host }));
+    warnings.push(AMF.raise('amf-leftover-active', { components: listOf(components.map(plainName)), host }));
   const waiting = applications.flatMap((one) => one.withoutProxy);
   if (waiting.length > 0) warnings.push(AMF.raise('amf-proxy-missing', { components: listOf(waiting) }));
   if (recordedPasswords.length > 0) {

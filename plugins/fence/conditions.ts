@@ -3,11 +3,13 @@ import { defineConditions } from 'chorale/sdk/engine';
 export const FENCE = defineConditions({
   'fence-stuck': {
     severity: 'critical',
+    follows: ['node-absent'],
     text: 'fencing of {name} is stuck after attempt {attempt}: {error}. Repair the device, or switch the node off and run "chorale fence ack {name}"',
     notes: '[Every method has failed](../guides/operators/repair.md#when-fencing-is-stuck).',
   },
   'fence-pending': {
     severity: 'critical',
+    follows: ['node-absent'],
     text: '{name} is not fenced yet, and its work waits: {state}',
     notes: 'This ends by itself, unless the delay is -1.',
   },
@@ -28,6 +30,7 @@ export const FENCE = defineConditions({
   },
   'fence-watchdog-expiring': {
     severity: 'critical',
+    follows: ['quorum-lost'],
     text: 'this node no longer feeds its watchdog, and is about to be reset',
     notes: 'It has lost quorum, or is being fenced.',
   },
@@ -49,8 +52,14 @@ export const FENCE = defineConditions({
   },
   'fence-device-failing': {
     severity: 'warning',
+    follows: ['fence-stuck {name}', 'fence-stuck {error}', 'fence-device-failing {error}'],
     text: 'fence device {name} fails: {error}',
     remedy: 'repair it, and repeat the test with "chorale fence check"',
+  },
+  'fence-often-averted': {
+    severity: 'warning',
+    text: '{name} was nearly fenced {count} times in 10 min, and came back each time; check its network and its CPU time',
+    notes: 'It appears at the third time. A longer pause would switch the node off.',
   },
   'fence-misconfigured': {
     severity: 'warning',
@@ -82,6 +91,7 @@ export const FENCE = defineConditions({
   },
   'fence-awaits-boot': {
     severity: 'warning',
+    follows: ['node-absent'],
     text: 'work waits {wait}. To go on now, run "chorale fence node {name}", or "chorale fence ack {name}" if it is off',
     notes:
       'An absent node gets `startup_wait` to boot: see [starting a stopped ' +

@@ -1,4 +1,5 @@
 import { moduleFile, withWarnings, type PluginMetric, type PluginMonitoring } from 'chorale/sdk/engine';
+import { avertedOf } from './averted.js';
 import type { FenceEngine } from './engine.js';
 import { notificationsOf } from './notifications.js';
 import { stateText } from './state-text.js';
@@ -9,10 +10,16 @@ function gauge(name: string, help: string, samples: PluginMetric<FenceEngine>['s
 }
 
 export const monitoring: PluginMonitoring<FenceEngine> = {
-  status({ status, history }) {
-    const unusual = status.nodes.filter(({ state }) => state === 'victim' || state === 'fenced');
-    const fields = Object.fromEntries(unusual.map((node) => [node.name, stateText(node, status)]));
-    return { fields, ...withWarnings(conditionsOf(status)), events: notificationsOf(status, history) };
+  status({ status, history, epochMs }) {
+    const fields: Record<string, string> = {};
+    const conditions = conditionsOf(status);
+    for (const node of status.nodes) {
+      const averted = avertedOf(node, history, epochMs);
+      conditions.push(...(averted?.conditions ?? []));
+      if (node.state === 'victim' || node.state === 'fenced') fields[node.name] = stateText(node, status);
+      else if (averted !== undefined) fields[node.name] = averted.text;
+    }
+    return { fields, ...withWarnings(conditions), events: notificationsOf(status, history) };
   },
   metrics: [
     gauge('pending', '1 while a node waits to be fenced', ({ status }) =>

@@ -3,11 +3,21 @@ import { defineConditions } from 'chorale/sdk/engine';
 export const RGMANAGER = defineConditions({
   'rgmanager-starts-nothing': {
     severity: 'critical',
+    follows: [
+      'quorum-lost',
+      'fence-stuck',
+      'fence-pending',
+      'fence-awaits-boot',
+      'fence-victim-on-ring',
+      'fence-unfencing-failed',
+      'fence-watchdog-failed',
+    ],
     text: 'this node starts no service, because {obstacle}',
     notes: '`chorale rgmanager explain SERVICE` shows the other nodes.',
   },
   'rgmanager-awaits-node': {
     severity: 'critical',
+    follows: ['node-absent'],
     text: 'the services of {node} wait until it {event}',
     notes:
       'They wait until it `is fenced or returns`: see `chorale fence status`. If that node is on the ring, they ' +
@@ -22,6 +32,7 @@ export const RGMANAGER = defineConditions({
   },
   'rgmanager-stop-failed': {
     severity: 'critical',
+    follows: ['workload-down {service} is wanted'],
     text: '{service} has failed to stop on {node}',
     remedy: 'run "chorale fence node" for that node, or stop the service by hand, then disable and enable it',
   },

@@ -30,8 +30,23 @@ export function choraleProgram(io: CommandIo, finish: Finish, families: readonly
   const context: CommandContext = { io, daemon: () => choice, finish };
   for (const family of families) family(program, context);
   groupByTask(program);
-  for (const command of program.commands) takeDaemonOptions(command);
+  for (const command of program.commands) {
+    takeDaemonOptions(command);
+    command.hook('preSubcommand', refuseUnknownCommand);
+  }
   return program;
+}
+
+/** Commander would give an unknown word to the family's default command, and report too many arguments for that. */
+function refuseUnknownCommand(family: Command, chosen: Command): void {
+  const [word = '-'] = family.args;
+  if (word.startsWith('-') || [chosen.name(), ...chosen.aliases()].includes(word)) return;
+  if (chosen.registeredArguments.length > 0) return;
+  const names = family
+    .createHelp()
+    .visibleCommands(family)
+    .map((one) => one.name());
+  family.error(`error: unknown command '${family.name()} ${word}': give one of ${names.join(', ')}`);
 }
 
 /** Options of a subcommand override those of its parents. */

@@ -40,8 +40,10 @@ export class Screen {
   draw(lines: readonly string[]): void {
     if (!this.active) return;
     const frame = Array.from({ length: this.height }, (_, row) => clip(lines[row] ?? '', this.width));
+    // After a full line, the cursor is still on the last column, and clearing would erase it.
+    const endOf = (line: string): string => (clip(line, this.width - 1) === line ? CLEAR_LINE : '');
     const changes = frame.map((line, row) =>
-      line === this.shown[row] ? '' : `\u001b[${row + 1};1H${line}${CLEAR_LINE}`,
+      line === this.shown[row] ? '' : `\u001b[${row + 1};1H${line}${endOf(line)}`,
     );
     this.shown = frame;
     const text = changes.join('');

@@ -5,7 +5,7 @@ export const WORKLOADS = defineConditions({
     severity: 'critical',
     text: '{subject} is wanted, but running nowhere: {cause}; {remedy}',
     notes:
-      'It comes first, also during a start or a move, and says what the work waits for. The failure that caused it ' +
+      'It appears also during a start or a move, and says what the work waits for. The failure that caused it ' +
       'follows as `. Last error: …`. The command at its end shows more. Work that you have ' +
       'locked, disabled or stopped is not wanted, nor is a frozen service; a locked or drained node does not change that. At most ' +
       'ten are listed.',
@@ -131,6 +131,12 @@ export const MEMBERSHIP = defineConditions({
     severity: 'info',
     text: 'node {nodes} left {time} ago',
     remedy: 'if nobody stopped it, read its log',
+    notes: 'The warning lasts a minute.',
+  },
+  'node-rejoined': {
+    severity: 'info',
+    text: 'node {nodes} came back {time} ago, before the ring had excluded it: it has restarted, or was on another ring',
+    remedy: 'if nobody restarted it, read its log',
     notes: 'The warning lasts a minute.',
   },
   'ring-interrupted': {

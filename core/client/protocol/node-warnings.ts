@@ -176,7 +176,12 @@ function memberWarnings(overview: Overview): Condition[] {
     const time = duration(nowMs - timeMs);
     if (lost.length > 0) warnings.push(MEMBERSHIP.raise('node-left', { nodes: lost.join(', '), time }));
     else if (joined.length + left.length === 0 && mayHaveTimedOut(overview)) {
-      warnings.push(MEMBERSHIP.raise('ring-interrupted', { time }));
+      const back = departures.map(({ nodeId }) => nodeId).join(', ');
+      warnings.push(
+        back
+          ? MEMBERSHIP.raise('node-rejoined', { nodes: back, time })
+          : MEMBERSHIP.raise('ring-interrupted', { time }),
+      );
     }
   }
   return warnings;

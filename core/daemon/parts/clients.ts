@@ -66,7 +66,12 @@ export const controlPart = definePart('control', {
       attach: (node) => {
         const own = { node, machine: new LocalMachine(), config: () => daemon.config, now: () => nodeClock.now() };
         const extend = (base: Overview) => daemon.parts.reduce((all, part) => part.extendOverview?.(all) ?? all, base);
-        overview = new NodeOverview({ ...own, extend, ...daemon.merged('status') } as OverviewDependencies);
+        overview = new NodeOverview({
+          ...own,
+          extend,
+          logger: daemon.log,
+          ...daemon.merged('status'),
+        } as OverviewDependencies);
       },
       start: () => {
         const { node } = daemon;

@@ -36,8 +36,10 @@ export function outageCondition(
   const subject = part === undefined ? name : `${part} of ${name}`;
   const error = lastError === undefined ? '' : `. Last error: ${lastError}`;
   const values = { subject, cause: cause + error, remedy };
-  if (unconfirmed === undefined) return WORKLOADS.raise('workload-down', values);
+  // Work that has failed by itself is a fault of its own, even while a node is absent.
+  const follows = lastError === undefined || unconfirmed ? 'quorum-lost\nnode-absent' : 'quorum-lost';
+  if (unconfirmed === undefined) return { ...WORKLOADS.raise('workload-down', values), follows };
   const { nodes, lostMs } = unconfirmed;
   const lost = lostMs === undefined ? '' : `, lost at ${new Date(lostMs).toTimeString().slice(0, 8)}`;
-  return WORKLOADS.raise('workload-unconfirmed', { ...values, nodes: nodes.join(' or ') + lost });
+  return { ...WORKLOADS.raise('workload-unconfirmed', { ...values, nodes: nodes.join(' or ') + lost }), follows };
 }

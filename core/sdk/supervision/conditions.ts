@@ -3,12 +3,14 @@ import { defineConditions } from '../../base/conditions.js';
 export const SUPERVISION = defineConditions({
   'workload-fencing-withheld': {
     severity: 'critical',
+    follows: ['workload-down {name} is wanted'],
     text: 'node {node} has failed to stop {name}, and is not fenced for that, because {obstacle}',
     remedy: 'stop it by hand, or bring the other nodes back',
     notes: 'Recovery [never costs quorum](failover/applications.md#when-a-stop-fails).',
   },
   'workload-failing': {
     severity: 'warning',
+    follows: ['workload-down {name} is wanted'],
     text: '{name} has failed {times} on {node}: {cause}; see chorale {manager} history',
     notes:
       'It lasts for a minute after a first [failure](failover/applications.md#repeated-failures), and ten after another.',
@@ -21,11 +23,13 @@ export const SUPERVISION = defineConditions({
   },
   'workload-cannot-start': {
     severity: 'warning',
+    follows: ['workload-down {name} is wanted'],
     text: '{name} could not start on {node}: {cause}; correct that, and move it there',
     notes: 'It lasts until a start there succeeds, or [you clear it](failover/applications.md#repeated-failures).',
   },
   'workload-no-carrier': {
     severity: 'warning',
+    follows: ['workload-down {name} is wanted'],
     text: 'clients cannot reach {name} on {node}, because {link} has no carrier there; check the cable and the switch',
     notes: 'The work [moves to a node with a carrier](failover/applications.md#a-lost-carrier), if there is one.',
   },

@@ -337,7 +337,7 @@ export class Links {
     if (payload === this.payload) return;
     this.payload = payload;
     if (!this.own.some(({ hosts }) => hosts.some(({ isUp, path }) => isUp && path.isSearching))) {
-      this.log.log('info', `pmtud: Global data MTU changed to: ${payload}`);
+      this.log.log('debug', `pmtud: Global data MTU changed to: ${payload}`);
     }
   }
 }

@@ -50,6 +50,17 @@ interface LoadOptions extends JsonOption {
 const STORE_MS = 5000;
 const UNKNOWN_CONFIGURATION = ['SA_AIS_ERR_TRY_AGAIN', 'SA_AIS_ERR_BAD_OPERATION'];
 
+/** The words of systemctl, pcs and clusvcadm, with AMF's command and its effect. */
+const OTHER_WORDS: readonly (readonly [words: readonly string[], command: string, effect: string])[] = [
+  [['stop', 'disable'], 'lock', 'stop an application and keep it stopped'],
+  [['start', 'enable'], 'unlock', 'start a locked application'],
+  [['relocate', 'migrate'], 'move', 'move an application'],
+  [['delete'], 'remove', 'remove an application'],
+  [['cleanup'], 'repaired', "forget an application's failures"],
+  [['unmanage'], 'freeze', 'suspend its checks and failover'],
+  [['manage', 'thaw'], 'unfreeze', 'resume its checks and failover'],
+];
+
 const amfFamily: CommandFamily = (program, context) => {
   const amf = program
     .command('amf')
@@ -79,6 +90,7 @@ const amfFamily: CommandFamily = (program, context) => {
       ['chorale amf schema >amf.schema.json'],
     ],
   ]);
+  amf.hook('preSubcommand', redirect);
   addShowing(amf, context);
   addApplicationCommands(amf, context);
   addSupervisionCommands(amf, context);
@@ -87,6 +99,13 @@ const amfFamily: CommandFamily = (program, context) => {
 };
 
 export default Object.assign(amfFamily, { changes });
+
+function redirect(amf: Command): void {
+  const [word = '', name = 'NAME'] = amf.args;
+  const [, command, effect] = OTHER_WORDS.find(([words]) => words.includes(word)) ?? [];
+  if (command !== undefined)
+    amf.error(`error: there is no command 'amf ${word}'. To ${effect}, run: chorale amf ${command} ${name}`);
+}
 
 function addShowing(amf: Command, { io, daemon }: CommandContext): void {
   withJson(

@@ -114,6 +114,13 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     /the ring broke 10 s ago/,
   ],
   [
+    'a node that has restarted before the ring excluded it',
+    overview({
+      lastChange: { timeMs: 4_650_000, joined: [], left: [], count: 3, departures: [{ nodeId: 3, why: '' }] },
+    }),
+    /node 3 came back 10 s ago.*it has restarted/,
+  ],
+  [
     'a round trip that is too long for the leases',
     withRoundTrip(110),
     /round trip to node 3 is 110 ms, too long for leases of 300 ms: write host_timeout: 500 /,

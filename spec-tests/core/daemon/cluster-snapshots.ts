@@ -83,6 +83,7 @@ export function clusterPicture(changes: Partial<ClusterSnapshot['overview']> = {
       { nodeId: 3, link: 1, isUp: false, timeMs: START + 62 * MINUTE - 4000 },
     ],
     ...withWarnings([MEMBERSHIP.raise('node-absent', { nodes: '3 (berlin-3)' })]),
+    faults: [[0]],
     rates: [120, 4500, 800].map((delivered, at) => ({
       timeMs: START + (68 + at) * MINUTE,
       sent: delivered / 3,

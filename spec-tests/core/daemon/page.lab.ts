@@ -276,6 +276,33 @@ describe('daemon: the page (needs chromium)', () => {
     expect(await page.evaluate('getComputedStyle(document.body).backgroundColor')).to.equal('rgb(18, 21, 27)');
   });
 
+  it("folds a fault's consequences, and shows a phone the applications first, with their reasons and events", async () => {
+    await page.setViewportSize({ width: 360, height: 640 });
+    await open();
+    const tree = amfTree() as { applications: object[] };
+    const summary = { state: 'down', nodes: [], sinceMs: 1e12, reason: 'it waits until berlin-3 is fenced' };
+    const amf = {
+      ...tree,
+      applications: [{ ...tree.applications[0], summary }],
+      history: [{ timeMs: 1e12, text: 'shop stops' }],
+    };
+    const view = { service: 'amf', fields: [], warnings: [], commands: [], workloads: { shown: [], omitted: 0 } };
+    served.daemon.picture = {
+      ...clusterPicture({ plugins: [view] }),
+      conditions: ['the cause', 'node 3 left'].map((text) => ({ code: 'a', severity: 'info', text })),
+      faults: [[0, 1]],
+      sections: ['other', 'amf'],
+      ...{ amf },
+    };
+    await page.getByRole('list', { name: 'Application events' }).getByText('shop stops').waitFor();
+    expect(await page.locator('#plugins > *').first().getAttribute('data-service')).to.equal('amf');
+    const reason = (await page.getByText(summary.reason).boundingBox())!;
+    expect(reason.x + reason.width).to.be.below(360);
+    expect(await page.locator('#warnings').innerText()).not.to.contain('left');
+    await page.getByText('1 consequence').click();
+    await page.getByText('berlin-3 left a').waitFor();
+  });
+
   it('lets who has the token in, and change things, by keyboard alone', async () => {
     const readerFile = join(directory, 'reader');
     writeFileSync(readerFile, `${TOKEN}-reader`);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { LinkHistory } from '../../../core/daemon/monitoring/overview/link-history.js';
-import { RingHistory } from '../../../core/daemon/monitoring/overview/ring-history.js';
+import { RingHistory, changeText } from '../../../core/daemon/monitoring/overview/ring-history.js';
 import type { SimulatedCluster } from '../../../core/sdk/testing/cluster.js';
 import { UnleasedCluster } from '../../support/sim/unleased-cluster.js';
 
@@ -61,8 +61,19 @@ describe('daemon: the history of rings', () => {
     await cluster.until(() => cluster.node(1).failover.causes.begin === 'the token was lost', 'a token timeout');
     cluster.lose(0);
     await cluster.until(() => history.count > count && history.last!.tookMs !== undefined, 'a new ring');
-    expect(history.last).to.deep.include({ joined: [], left: [] });
+    expect(history.last).to.deep.include({ joined: [], left: [] }).and.not.have.property('rejoined');
     expect(history.last!.tookMs).to.be.at.least(1000);
+  });
+
+  it('tells a quick restart from a lost token', async () => {
+    const { count } = history;
+    cluster.pause(3);
+    await cluster.run(300);
+    cluster.crash(3);
+    cluster.start(3);
+    await cluster.until(() => history.count > count, 'a new ring');
+    expect(history.last).to.deep.include({ joined: [], left: [], rejoined: [3] });
+    expect(changeText(history.last!, (id) => `n${id}`)).to.match(/^n3 has rejoined the ring: its daemon has restarted/);
   });
 
   it('forgets the oldest, and not how many there were', async () => {

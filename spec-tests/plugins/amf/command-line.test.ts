@@ -1,4 +1,8 @@
+import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
+import { choraleProgram } from '../../../core/cli/commands/program.js';
+import type { CommandIo } from '../../../core/client/command/command-io.js';
+import amfFamily from '../../../plugins/amf/cli/index.js';
 import { sharedIdentity, withShortNames } from '../../../plugins/amf/cli/identity.js';
 import { review } from '../../../plugins/amf/cli/review.js';
 import { stackOf } from '../../../plugins/amf/cli/stack.js';
@@ -87,5 +91,20 @@ describe('AMF: the settings of a stack in a file', () => {
     expect(() => readConfiguration(text, 'f')).to.throw('leads back');
     expect(() => readConfiguration(text.replace('"b"', '"x"'), 'f')).to.throw('"x", which is no application');
     expect(Document.of(text, 'f').withoutApplication('a').text).not.to.include('apartFrom');
+  });
+});
+
+describe('AMF: a word that is no command', () => {
+  async function answerTo(line: string): Promise<string> {
+    let text = '';
+    const io = { err: (more: string) => void (text += more) } as CommandIo;
+    const program = choraleProgram(io, () => undefined, [amfFamily]);
+    await rejects(program.parseAsync(line.split(' '), { from: 'user' }));
+    return text;
+  }
+
+  it('gets the command that has its effect, or the list of commands', async () => {
+    expect(await answerTo('amf stop shop')).to.contain('keep it stopped, run: chorale amf lock shop');
+    expect(await answerTo('amf shop')).to.match(/unknown command 'amf shop': give one of status, .*move/);
   });
 });

@@ -43,7 +43,7 @@ describe('AMF: resources that an earlier daemon has left', () => {
     lab.machine(1).fault = (action) => (action === 'stop' ? 1 : undefined);
     lab.kill(1);
     await start('a on 1');
-    expect(warnings()).to.match(/safComp=a,.* may still be active on .*chorale fence node/);
+    expect(warnings()).to.match(/a of app on 1 may still be active on .*chorale fence node/);
     await repaired();
     await expectActive('a on 1');
     lab.machine(1).fault = () => undefined;

@@ -64,7 +64,7 @@ describe('a restarted daemon that has quorum before it hears its peer', function
       lab.heal();
       await lab.oneRing();
       // As a victim, node 2 would hold up the work of node 1 for all of post_join_delay.
-      await one.output.find(/safAmfNode=n1 is up/, from, one.name);
+      await one.output.find(/AMF node n1 is up/, from, one.name);
       await two.stop();
       await eventually('the takeover', () => starts().at(-1) === 'n1');
       expect(starts()).to.deep.equal([...before, 'n1']);

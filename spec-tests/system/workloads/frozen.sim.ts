@@ -189,6 +189,20 @@ describe('a frozen workload without quorum', function () {
       expect(actions).to.deep.equal(['start on 2']);
     });
 
+  it('outlasts links that are cut and restored one by one, while fencing is suspended', async () => {
+    await start({ manager: 'amf', fencing: 'post_fail_delay="-1" post_join_delay="-1"' });
+    for (const groups of [
+      [[1], [2, 3]],
+      [[1], [2], [3]],
+      [[1], [2, 3]],
+    ]) {
+      cluster.partition(...groups);
+      await cluster.run(12_000);
+    }
+    cluster.partition();
+    await assertUndisturbed();
+  });
+
   it('is adopted by a resource manager that restarts without quorum', async () => {
     await start({ manager: 'rgmanager', fencing: '' });
     cutAll();

@@ -15,6 +15,7 @@ import { failoverField } from './failover-text.js';
 import { linkTable } from './link-table.js';
 import { groupedWorkloadFields, workloadFields } from './workload-text.js';
 import { waitingFeaturesOf } from '../../../client/protocol/node-versions.js';
+import { briefConsequences, faultsOf, type Fault } from '../../../client/protocol/faults.js';
 import { conditionsOf, waitingNodes } from '../../../client/protocol/node-warnings.js';
 
 const MEANING: Readonly<Record<NodeState, string>> = {
@@ -146,11 +147,19 @@ function statusLines(overview: Overview, style: Style, hidden: ReadonlySet<strin
       ...overview.plugins.flatMap((plugin) => pluginSection(plugin, overview, style, hidden)),
       ...hint,
     ],
-    conditionsOf(overview).map(
-      ({ severity, text }) => `${style[severity === 'critical' ? 'red' : 'yellow']('!')} ${text}`,
-    ),
+    faultsOf(conditionsOf(overview)).flatMap((fault) => faultLines(fault, style, limit === Infinity)),
   ];
   return blocks.filter((block) => block.length > 0).flatMap((block, at) => (at === 0 ? block : ['', ...block]));
+}
+
+function faultLines(fault: Fault, style: Style, isWhole: boolean): string[] {
+  const { severity, cause, consequences } = fault;
+  const shown = isWhole ? consequences : briefConsequences(fault);
+  return [
+    `${style[severity === 'critical' ? 'red' : 'yellow']('!')} ${cause.text}`,
+    ...shown.map(({ text }) => `  - ${text}`),
+    ...more(consequences.length - shown.length, 'like these', style).map((line) => `    ${line}`),
+  ];
 }
 
 function pluginSection(plugin: PluginView, { nodes }: Overview, style: Style, hidden: ReadonlySet<string>): string[] {

@@ -1,11 +1,13 @@
 import { printable } from '../../../base/printable.js';
+import { sum } from '../../../base/sum.js';
 import { duration } from '../../../base/duration.js';
 import { workloadsOf, type Overview } from '../../../client/protocol/overview.js';
 import { formatTime } from '../../../base/log-line.js';
 import { short } from '../../../client/command/short-number.js';
 import { linkTable } from '../status/link-table.js';
 import { quorumText, stateText } from '../status/status-text.js';
-import { warningsOf } from '../../../client/protocol/node-warnings.js';
+import { briefConsequences, faultsOf, type Fault } from '../../../client/protocol/faults.js';
+import { conditionsOf } from '../../../client/protocol/node-warnings.js';
 import type { Style } from '../../../client/command/style.js';
 import { right, tableOf } from '../../../client/command/table.js';
 import { IDLE, type ClientRate, type Rates } from './rates.js';
@@ -71,7 +73,12 @@ function bodyOf({ overview, rates, problem, sort }: TopModel, width: number, roo
     return trouble.length > 0 ? trouble : [' waiting for the daemon ...'];
   const head = [...trouble, ...headLines(overview, rates, width, style)];
   const roomy = room >= 16;
-  const warnings = warningLines(warningsOf(overview), width, Math.max(1, Math.floor(room / (roomy ? 2 : 3))), style);
+  const warnings = warningLines(
+    faultsOf(conditionsOf(overview)),
+    width,
+    Math.max(1, Math.floor(room / (roomy ? 2 : 3))),
+    style,
+  );
   const gap = roomy ? [''] : [];
   const links = linkTable(overview, style);
   const nodes = roomy ? indented([...nodeLines(overview, style), ...(links.length > 0 ? ['', ...links] : [])]) : [];
@@ -95,17 +102,28 @@ function bodyOf({ overview, rates, problem, sort }: TopModel, width: number, roo
 }
 
 /** Wraps the warnings, so that their remedies are visible. Those after the first are shown only if they fit whole. */
-function warningLines(warnings: readonly string[], width: number, room: number, style: Style): string[] {
-  const lines: string[] = [];
-  for (const [at, text] of warnings.entries()) {
-    const own = wrapped(text, Math.max(1, width - 3)).map(
-      (line, row) => ` ${row === 0 ? style.yellow('!') : ' '} ${line}`,
-    );
-    if (at > 0 && lines.length + own.length > room)
-      return [...lines, style.dim(`   and ${warnings.length - at} more: see chorale status`)];
-    lines.push(...own);
+function warningLines(faults: readonly Fault[], width: number, room: number, style: Style): string[] {
+  const linesOf = (mark: string, indent: number, text: string): string[] =>
+    wrapped(text, Math.max(1, width - indent)).map((line, row) => (row === 0 ? mark : ' '.repeat(indent)) + line);
+  const causes = faults.map(({ cause }) => linesOf(` ${style.yellow('!')} `, 3, cause.text));
+  const blocks: string[][] = [];
+  let [left, hidden] = [room, sum(faults.map(({ consequences }) => 1 + consequences.length))];
+  const add = (at: number, lines: readonly string[]): void => {
+    (blocks[at] ??= []).push(...lines);
+    left -= lines.length;
+    hidden--;
+  };
+  // The causes get the room first.
+  for (const [at, lines] of causes.entries())
+    if (at === blocks.length && (at === 0 || lines.length <= left)) add(at, lines);
+  for (const [at, fault] of faults.slice(0, blocks.length).entries()) {
+    for (const { text } of briefConsequences(fault)) {
+      const lines = linesOf('   - ', 5, text);
+      if (lines.length > left) break;
+      add(at, lines);
+    }
   }
-  return lines;
+  return [...blocks.flat(), ...(hidden > 0 ? [style.dim(`   and ${hidden} more: see chorale status`)] : [])];
 }
 
 function wrapped(text: string, width: number): string[] {

@@ -4,6 +4,7 @@ import type { ServiceIdentifier } from '../../../host/contract/container.js';
 import { CHECKPOINT_TABLE, LOCK_TABLE, type PageTable } from '../../../host/contract/roles.js';
 import type { ChoraleNode } from '../../node/node.js';
 import { waitingFeaturesOf } from '../../../client/protocol/node-versions.js';
+import { faultsOf } from '../../../client/protocol/faults.js';
 import { conditionsOf } from '../../../client/protocol/node-warnings.js';
 import type { NodeOverview } from '../overview/node-overview.js';
 import { searchLists } from '../overview/plugin-lists.js';
@@ -83,6 +84,7 @@ function nodeSnapshot({ host }: ChoraleNode, source: NodeOverview, metrics: read
 
 function clusterSnapshot(node: ChoraleNode, overview: NodeOverview): Omit<ClusterSnapshot, 'costMs' | 'rates'> {
   const now = overview.snapshot(MAX_NAME_LOOKUPS);
+  const conditions = conditionsOf(now);
   const locks = partOf(node, LOCK_TABLE);
   const checkpoints = partOf(node, CHECKPOINT_TABLE);
   const snapshot = {
@@ -90,7 +92,10 @@ function clusterSnapshot(node: ChoraleNode, overview: NodeOverview): Omit<Cluste
     counts: { clients: now.clients.length, groups: now.groups.length },
     history: overview.history.changes,
     linkChanges: overview.linkHistory.changes,
-    ...printedConditions(conditionsOf(now)),
+    ...printedConditions(conditions),
+    faults: faultsOf(conditions).map(({ cause, consequences }) =>
+      [cause, ...consequences].map((one) => conditions.indexOf(one)),
+    ),
     waitingFeatures: waitingFeaturesOf(now),
     plainMembers: now.nodes.filter(({ version }) => version === 'Corosync').map(({ nodeId }) => nodeId),
     ...(locks !== undefined && { locks }),

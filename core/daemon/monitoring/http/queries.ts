@@ -46,6 +46,8 @@ export interface ClusterSnapshot {
   readonly linkChanges: readonly TimedLinkChange[];
   readonly rates: readonly RateSample[];
   readonly conditions: readonly Condition[];
+  /** For each fault, the positions in `conditions` of its cause and of its consequences. */
+  readonly faults: readonly (readonly number[])[];
   /** The texts of the conditions. */
   readonly warnings: readonly string[];
   readonly waitingFeatures: readonly WaitingFeatures[];

@@ -1,4 +1,5 @@
 import { FEATURE_LEVEL } from '../../../base/features.js';
+import type { Logger } from '../../../base/logger.js';
 import type { Machine } from '../../../base/machine.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { discoversNodes } from '../../config/nodes.js';
@@ -25,11 +26,12 @@ import { LinkHistory } from './link-history.js';
 import { healthView, linkViews, type KnetPaths } from './link-views.js';
 import { pluginViews } from './plugin-views.js';
 import { quorumView, votesOf } from './quorum-view.js';
-import { RingHistory, type RingChange } from './ring-history.js';
+import { REJOINED, RingHistory, changeText, type RingChange } from './ring-history.js';
 
 export interface OverviewDependencies {
   readonly node: ChoraleNode;
   readonly machine: Machine;
+  readonly logger: Logger;
   /** The active configuration. */
   config(): ClusterConfig;
   /** The number of lost log lines, and the current error of a log target. */
@@ -79,7 +81,7 @@ export class NodeOverview {
   constructor(private readonly dependencies: OverviewDependencies) {
     const { node, machine } = dependencies;
     this.startedMs = machine.epochMs();
-    this.history = new RingHistory(node, machine);
+    this.history = new RingHistory(node, machine, (change) => this.logChange(change));
     this.linkHistory = new LinkHistory(machine);
     dependencies.onLinkChange((change) => this.linkHistory.changed(change));
   }
@@ -147,6 +149,13 @@ export class NodeOverview {
       timeoutsMs: totem.tokenMs + totem.consensusMs,
       detectsExits: totem.detectsExits && failureDetector?.isMuted() !== true,
     };
+  }
+
+  private logChange(change: RingChange): void {
+    const { nodes } = this.dependencies.config();
+    if (nodes.every(({ name }) => name === undefined)) return;
+    const text = changeText(change, (id) => nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`);
+    if (text !== '') this.dependencies.logger.log('notice', text);
   }
 
   /** The nodes of the nodelist in its order, then unlisted members. */
@@ -238,7 +247,7 @@ export class NodeOverview {
 }
 
 function changeView(
-  { timeMs, joined, left }: RingChange,
+  { timeMs, joined, left, rejoined = [] }: RingChange,
   count: number,
   { nodes, entries, totem }: ClusterConfig,
 ): ChangeView {
@@ -246,7 +255,10 @@ function changeView(
     !discoversNodes({ nodes, totem }) &&
     !nodes.some(({ nodeId }) => nodeId === id) &&
     entries.some(({ path }) => path.startsWith('nodelist.node.'));
-  const departures = left.map((one) => (isRemoved(one.nodeId) ? { ...one, removed: true } : one));
+  const departures = [
+    ...left.map((one) => (isRemoved(one.nodeId) ? { ...one, removed: true } : one)),
+    ...rejoined.map((nodeId) => ({ nodeId, why: REJOINED })),
+  ];
   return { timeMs, joined: [...joined], left: left.map(({ nodeId }) => nodeId), count, departures };
 }
 

@@ -116,8 +116,14 @@ function reported(conditions: readonly Condition[], warnings: readonly string[])
   return [...conditions, ...plain.map((text) => NODE.raise('plugin-warning', { text }))];
 }
 
-function shown({ code, severity, text, remedy }: Condition): Condition {
-  return { code, severity, text: line(text), ...(remedy !== undefined && { remedy: line(remedy) }) };
+function shown({ code, severity, text, remedy, follows }: Condition): Condition {
+  return {
+    code,
+    severity,
+    text: line(text),
+    ...(remedy !== undefined && { remedy: line(remedy) }),
+    ...(follows && { follows: String(follows).slice(0, MAX_LINE_LENGTH) }),
+  };
 }
 
 function line(text: unknown): string {

@@ -13,6 +13,8 @@ export interface RingChange {
   readonly members: readonly number[];
   readonly joined: readonly number[];
   readonly left: readonly { readonly nodeId: number; readonly why: string }[];
+  /** The members of both rings that came to this one from another, as after a restart. */
+  readonly rejoined?: readonly number[];
   /** The reason why the previous ring ended; empty for the first ring. */
   readonly cause: string;
   /** From the previous ring's last token until services resumed; absent until then, and for the first ring. */
@@ -35,13 +37,17 @@ export class RingHistory {
   /** Oldest first. */
   readonly changes: RingChange[] = [];
   durations: ChangeDurations = { classes: BUCKETS.map((seconds) => ({ seconds, count: 0 })), count: 0, seconds: 0 };
+  /** The members of the last transitional configuration. */
+  private survivors: readonly number[] | undefined;
 
   constructor(
     private readonly node: Node,
     private readonly machine: Pick<Machine, 'epochMs'>,
+    private readonly onChange?: (change: RingChange) => void,
   ) {
     node.onConfiguration(({ kind, ringId, members }) => {
       if (kind === 'regular') this.changed(formatRingId(ringId), members);
+      else this.survivors = [...members];
     });
     // The duration is recorded only after all listeners have been notified.
     node.onSynchronized(() => queueMicrotask(() => this.served()));
@@ -57,6 +63,7 @@ export class RingHistory {
     const left = before
       .filter((id) => !members.includes(id))
       .map((nodeId) => departures.find((one) => one.nodeId === nodeId) ?? { nodeId, why: 'it was lost' });
+    const rejoined = before.filter((id) => members.includes(id) && this.survivors?.includes(id) === false);
     this.count++;
     this.changes.push({
       timeMs: this.machine.epochMs(),
@@ -64,9 +71,11 @@ export class RingHistory {
       members: [...members],
       joined: members.filter((id) => !before.includes(id)),
       left,
+      ...(rejoined.length > 0 && { rejoined }),
       cause: this.count === 1 ? '' : begin,
     });
     if (this.changes.length > MAX_CHANGES) this.changes.shift();
+    if (this.count > 1) this.onChange?.(this.last!);
   }
 
   private served(): void {
@@ -79,4 +88,17 @@ export class RingHistory {
     const counted = classes.map((one) => (tookMs <= one.seconds * 1000 ? { ...one, count: one.count + 1 } : one));
     this.durations = { classes: counted, count: count + 1, seconds: seconds + tookMs / 1000 };
   }
+}
+
+export const REJOINED = 'its daemon has restarted, or it was on another ring';
+
+/** Totem's own line has only ids, as in Corosync. Empty if the members are the same. */
+export function changeText({ joined, left, rejoined = [] }: RingChange, nameOf: (nodeId: number) => string): string {
+  return [
+    ...left.map(({ nodeId, why }) => `${nameOf(nodeId)} has left the ring: ${why}`),
+    ...(joined.length > 0
+      ? [`${joined.map(nameOf).join(', ')} ${joined.length > 1 ? 'have' : 'has'} joined the ring`]
+      : []),
+    ...rejoined.map((nodeId) => `${nameOf(nodeId)} has rejoined the ring: ${REJOINED}`),
+  ].join('; ');
 }

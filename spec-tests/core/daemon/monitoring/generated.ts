@@ -26,8 +26,9 @@ ${bySeverity(rowsIn(tables)).map(lineOf).join('')}`,
 
 const PAGE = `# Status warnings
 
-\`chorale status\` ends with its warnings, the most severe first. A warning clears when its cause is gone. Each has a
-stable code, which scripts should use instead of the text. \`chorale status --json\` lists them as \`conditions\`:
+\`chorale status\` ends with its warnings, the most severe first. One fault has one line with \`!\`, and the warnings that
+follow from it are indented below. \`--all\` also shows those that repeat. A warning clears when its cause is gone. Each has a
+stable code, which scripts should use instead of the text. \`chorale status --json\` lists them all as \`conditions\`:
 
 \`\`\`json
 [{ "code": "node-left", "severity": "info", "text": "node 2 left 22 s ago" }]

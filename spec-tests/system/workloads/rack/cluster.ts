@@ -78,7 +78,7 @@ export class Cluster extends Rack {
   /** The warnings of `status --check`, if that fails. */
   async warnings(host: number): Promise<string[]> {
     const text = await this.hosts.exec(host, 'text=$(chorale status --check 2>&1) || echo "$text"');
-    return text.match(/^! .*/gm) ?? [];
+    return text.match(/^(!| {2}-) .*/gm) ?? [];
   }
 
   override async close(): Promise<void> {

@@ -72,9 +72,10 @@ function patch(old, wanted) {
   patchChildren(old, wanted);
 }
 
-/** Creates a table. The first cell of each row is its header. */
+/** Creates a table. The first cell of each row is its header. On a phone, each row of a plugin's table becomes a block. */
 export function table(heads, rows) {
-  const cell = (content, at) => el(at === 0 ? 'th' : 'td', { scope: at === 0 && 'row' }, el('div', {}, content));
+  const cell = (content, at) =>
+    el(at === 0 ? 'th' : 'td', { scope: at === 0 && 'row', 'data-head': heads[at] }, el('div', {}, content));
   return el(
     'div',
     { class: 'wide', tabindex: '0', role: 'group', 'aria-label': heads.join(', ') },

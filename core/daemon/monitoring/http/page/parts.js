@@ -37,10 +37,29 @@ export function summary({ overview }) {
   ];
 }
 
-export function warningsPart({ conditions }) {
-  const items = conditions.map(({ code, severity, text }) =>
-    el('li', {}, state(SEVERITY_BADGES[severity], severity), ' ', text, ' ', el('code', {}, code)),
-  );
+/** One item for each fault. Only two critical consequences are visible, so that the applications stay on a phone's screen. */
+export function warningsPart(snapshot) {
+  const { conditions, faults } = snapshot;
+  // The texts are also those of scripts, which know nodes by their ids.
+  const named = (text) =>
+    text.replace(/\bnode (\d+(?:, \d+)*)(?![\d.,]*\d| \()/g, (_whole, ids) =>
+      ids.replace(/\d+/g, (id) => nameOf(snapshot, Number(id))),
+    );
+  const lineOf = ({ code, severity, text }) => [
+    state(SEVERITY_BADGES[severity], severity),
+    ` ${named(text)} `,
+    el('code', {}, code),
+  ];
+  const listOf = (some) => (some.length === 0 ? '' : el('ul', {}, ...some.map((one) => el('li', {}, lineOf(one)))));
+  const items = faults.map((positions) => {
+    const [cause, ...all] = positions.map((at) => conditions[at]);
+    const isFirst = (one) => one === all.find(({ code }) => code === one.code);
+    const visible = all.filter((one) => one.severity === 'critical' && isFirst(one)).slice(0, 2);
+    const rest = all.filter((one) => !visible.includes(one));
+    const title = `${rest.length} ${visible.length > 0 ? 'more ' : ''}consequence${rest.length === 1 ? '' : 's'}`;
+    const folded = rest.length === 0 ? '' : el('details', {}, el('summary', {}, title), listOf(rest));
+    return el('li', {}, lineOf(cause), listOf(visible), folded);
+  });
   return items.length === 0 ? [] : [el('ul', {}, ...items)];
 }
 

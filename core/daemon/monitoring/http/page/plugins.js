@@ -20,10 +20,12 @@ export function loadSections({ sections: services }) {
   return Promise.all(loads.values());
 }
 
-/** One section for each such plugin. A script that throws loses only its own section. */
+/** One section for each such plugin, those with applications first. A script that throws loses only its own section. */
 export function pluginParts(snapshot, mayOperate) {
+  const hasWorkloads = (service) => snapshot.overview.plugins.some((one) => one.service === service && one.workloads);
   return snapshot.sections
     .filter((service) => sections.has(service))
+    .sort((a, b) => hasWorkloads(b) - hasWorkloads(a))
     .map((service) => {
       const attributes = { 'data-service': service, 'aria-label': service };
       try {

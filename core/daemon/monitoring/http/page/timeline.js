@@ -82,8 +82,10 @@ function changeTexts(snapshot, change) {
   return [whatHappened(snapshot, change), `ring ${ringId} of ${namesOf(snapshot, members)}${served}`];
 }
 
-function whatHappened(snapshot, { joined, left, cause, members }) {
-  const joins = joined.length === 0 ? [] : [`${namesOf(snapshot, joined)} joined`];
+function whatHappened(snapshot, { joined, left, rejoined = [], cause, members }) {
+  const joins = Object.entries({ joined, rejoined }).flatMap(([verb, ids]) =>
+    ids.length === 0 ? [] : `${namesOf(snapshot, ids)} ${verb}`,
+  );
   const leaves = left.map(({ nodeId, why }) => `${nameOf(snapshot, nodeId)} left: ${why}`);
   if (cause === '') return `${namesOf(snapshot, members)}: the first ring since this daemon started`;
   return [...leaves, ...joins].join('; ') || `the ring re-formed with the same nodes: ${cause}`;
