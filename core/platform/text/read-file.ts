@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { getBOMEncoding } from '../../base/text-encoding.js';
 import { configBytes, isComment, linesOf } from './decode.js';
 
-/** The configuration of the largest cluster is about 60 KB. */
+/** @internal The configuration of the largest cluster is about 60 KB. */
 export const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
 interface Warnings {
@@ -43,7 +43,7 @@ export async function readConfigFile(path: string, maxBytes = MAX_FILE_BYTES): P
   return { bytes: configBytes(bytes), mark: getBOMEncoding(bytes) };
 }
 
-/** Reads a stream to its end. Rejects with a TooLargeError as soon as it exceeds the limit. */
+/** @internal Reads a stream to its end. Rejects with a TooLargeError as soon as it exceeds the limit. */
 export async function readUpTo(stream: AsyncIterable<Uint8Array>, maxBytes: number): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let length = 0;
@@ -54,7 +54,7 @@ export async function readUpTo(stream: AsyncIterable<Uint8Array>, maxBytes: numb
   return Buffer.concat(chunks);
 }
 
-/** Reads a file, a pipe or a device. Throws a TooLargeError or the system's error. */
+/** @internal Reads a file, a pipe or a device. Throws a TooLargeError or the system's error. */
 export function readFileUpTo(path: string, maxBytes: number): Uint8Array {
   const file = openSync(path, 'r');
   try {
@@ -79,6 +79,7 @@ function kindOf(found: Awaited<ReturnType<typeof stat>>): string {
   return found.isSocket() ? 'a socket' : 'a device';
 }
 
+/** @internal */
 export class TooLargeError extends Error {}
 
 /** @param size undefined for a stream that exceeded the limit */
