@@ -79,7 +79,7 @@ function kindOf(found: Awaited<ReturnType<typeof stat>>): string {
   return found.isSocket() ? 'a socket' : 'a device';
 }
 
-/** @internal */
+/** @internal An input exceeds its limit. */
 export class TooLargeError extends Error {}
 
 /** @param size undefined for a stream that exceeded the limit */
