@@ -77,7 +77,7 @@ async function pack(place: string): Promise<string | undefined> {
     files.set(file, new Uint8Array(bytes));
     wanted.add(findUp(dirname(file), 'package.json') ?? file);
     for (const [, name] of bytes.toString().matchAll(CODE_URL)) wanted.add(resolve(dirname(file), name!));
-    for (const { found, packageName } of importsOf(file, bytes)) {
+    for (const { found, packageName } of await importsOf(file, bytes)) {
       if (isOwn(found)) continue;
       wanted.add(found);
       const installed = packageName && findUp(dirname(file), `node_modules/${packageName}`);

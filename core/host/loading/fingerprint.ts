@@ -2,11 +2,9 @@ import { createHash } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createRequire, isBuiltin } from 'node:module';
-import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type * as ImportMetaResolve from 'import-meta-resolve';
 import { attempt } from '../../base/errors.js';
-import { finishSteps, type Steps } from '../../base/turns.js';
 import { importNamesOf } from './import-names.js';
 
 /** A function of the plugin's own may be called `require`, and any other file may be a secret or a device. */
@@ -30,25 +28,18 @@ export async function fingerprintOf(entry: string): Promise<string> {
     const bytes = await readFile(file).catch(() => undefined);
     if (bytes === undefined) continue;
     hash.update(file.endsWith('.node') ? addonHash(file, bytes) : hashOf(bytes));
-    const steps = importsInSteps(file, bytes);
-    let step = steps.next();
-    for (; step.done !== true; step = steps.next()) await setImmediate();
-    for (const { found } of step.value) files.add(found);
+    for (const { found } of await importsOf(file, bytes)) files.add(found);
   }
   return hash.digest('hex');
 }
 
 /** The files that a module imports by a constant name, each with the package that this name begins with. */
-export function importsOf(file: string, bytes: Buffer): Imported[] {
-  return finishSteps(importsInSteps(file, bytes));
-}
-
-function* importsInSteps(file: string, bytes: Buffer): Steps<Imported[]> {
+export async function importsOf(file: string, bytes: Buffer): Promise<Imported[]> {
   if (/\.(?:node|json|wasm)$/.test(file)) return [];
   // Loaded here, because a daemon without a user's plugin would only start more slowly.
   const { resolve } = createRequire(import.meta.url)('import-meta-resolve') as typeof ImportMetaResolve;
   const imported: Imported[] = [];
-  for (const { name, isRequired } of yield* importNamesOf(bytes.toString())) {
+  for (const { name, isRequired } of await importNamesOf(bytes.toString())) {
     const packageName = /^(@[^/]+\/)?[^./#][^/]*/.exec(name)?.[0];
     if (isBuiltin(name) || OWN_PACKAGES.includes(packageName ?? '')) continue;
     const found = attempt(() =>

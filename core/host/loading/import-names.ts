@@ -1,9 +1,9 @@
 import { createRequire } from 'node:module';
+import { setImmediate } from 'node:timers/promises';
 import type * as Acorn from 'acorn';
-import type { Steps } from '../../base/turns.js';
 
 /** The ring shares this thread, and a package can have a file of many megabytes. */
-const TOKENS_PER_STEP = 10_000;
+const TOKENS_PER_TURN = 10_000;
 
 export interface ImportName {
   readonly name: string;
@@ -15,11 +15,11 @@ export interface ImportName {
 type Token = Acorn.Token & { readonly value?: unknown };
 
 /** The constant names that a module imports or requires. Tokens suffice for that, so the module may also be TypeScript. */
-export function* importNamesOf(source: string): Steps<ImportName[]> {
+export async function importNamesOf(source: string): Promise<ImportName[]> {
   const names: ImportName[] = [];
   let [callee, last, count] = ['', '', 0];
   for (const { type, value } of tokensOf(source)) {
-    if (++count % TOKENS_PER_STEP === 0) yield;
+    if (++count % TOKENS_PER_TURN === 0) await setImmediate();
     if (type.label === '`') continue;
     const isText = type.label === 'string' || type.label === 'template';
     const isCall = last === '(' && /^(import|_*require)$/.test(callee);
