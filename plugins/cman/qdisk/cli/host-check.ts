@@ -1,5 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
-import { SectorDevice, messageOf, type HostCheck } from 'chorale/sdk/cli';
+import { SectorDevice, messageOf, processControl, type HostCheck } from 'chorale/sdk/cli';
 import { CLUSTER_DOCUMENT_KEY } from 'chorale/sdk/engine';
 import { readConfiguration } from '../../model/configuration.js';
 import { openDisk } from '../device.js';
@@ -8,6 +7,7 @@ import { MAX_NODES } from '../layout.js';
 import { NotPermitted, deviceWith } from './find.js';
 
 const PROBE_MS = 5000;
+const END_MS = 1000;
 
 /** Reports all that would keep the daemon from using the quorum disk on this host. It only reads. */
 const hostCheck: HostCheck = async (keys) => {
@@ -26,10 +26,7 @@ const hostCheck: HostCheck = async (keys) => {
     const given = readClusterDocument(String(keys.get(CLUSTER_DOCUMENT_KEY)));
     const settings = readSettings(given, { tokenMs, nodeVotes: nodes.map(({ votes }) => votes) });
     warnings.push(...settings.warnings);
-    const late = delay(PROBE_MS, `a device has not answered for ${PROBE_MS / 1000} s: check the storage`, {
-      ref: false,
-    });
-    const problem = await Promise.race([probe(settings), late]);
+    const problem = await probeInTime(settings);
     if (problem !== undefined) errors.push(problem);
   } catch (error) {
     (error instanceof NotPermitted ? warnings : errors).push(messageOf(error));
@@ -39,6 +36,25 @@ const hostCheck: HostCheck = async (keys) => {
 };
 
 export default hostCheck;
+
+function probeInTime(settings: Settings): Promise<string | undefined> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => {
+      endDespiteRead();
+      resolve(`a device has not answered for ${PROBE_MS / 1000} s: check the storage`);
+    }, PROBE_MS);
+    void probe(settings)
+      .then(resolve, reject)
+      .finally(() => clearTimeout(timer));
+  });
+}
+
+/** Node.js does not exit while disk I/O is outstanding. A command that reports an error has finished when it has an exit code. */
+function endDespiteRead(): void {
+  const end = (code: number): void => processControl().endWithin(END_MS, code);
+  process.once('exit', end);
+  setInterval(() => process.exitCode !== undefined && end(Number(process.exitCode)), END_MS).unref();
+}
 
 async function probe(settings: Settings): Promise<string | undefined> {
   const path = await deviceWith(settings);

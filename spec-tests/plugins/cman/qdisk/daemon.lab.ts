@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { attempt } from '../../../../core/base/errors.js';
 import { CHORALED, TestCluster, run } from '../../../core/cli/processes.js';
+import { execFileSync } from '../../../support/commands.js';
 import { eventually } from '../../../support/wait.js';
 
 describe('qdisk: with a real daemon', function () {
@@ -23,7 +24,7 @@ describe('qdisk: with a real daemon', function () {
         <system state_dir="${cluster.stateDirectory(1)}" sched_rr="no"/>
         <service name="chorale/cman" run_dir="${cluster.directory}"/>
         <clusternodes><clusternode name="n1" nodeid="1" ring0_addr="127.0.0.1"/></clusternodes>
-        <quorumd ${disk === 'disk' ? `device="${join(cluster.directory, disk)}"` : `label="${disk}"`}
+        <quorumd ${disk !== 'absent' ? `device="${join(cluster.directory, disk)}"` : `label="${disk}"`}
           votes="1" tko="2" reboot="0" scheduler="other"/>
       </cluster>`,
     );
@@ -34,6 +35,13 @@ describe('qdisk: with a real daemon', function () {
     const { stderr } = await run(CHORALED, ['-t', '-i', 'n1', '-c', configure('absent')], cluster.env);
     // Only root can rule out all devices.
     expect(stderr).to.match(/quorum disk: (no block device has a quorum disk "absent"|no quorum disk is found)/);
+  });
+
+  it('does not hold up "choraled -t" when it hangs', async () => {
+    // Opening a pipe blocks as a hanging device does.
+    execFileSync('mkfifo', [join(cluster.directory, 'pipe')]);
+    const { code, stderr } = await run(CHORALED, ['-t', '-i', 'n1', '-c', configure('pipe')], cluster.env);
+    expect([code, stderr.includes('quorum disk: a device has not answered')]).to.deep.equal([8, true]);
   });
 
   it('is started by the daemon when it appears, and left when the daemon dies', async () => {
