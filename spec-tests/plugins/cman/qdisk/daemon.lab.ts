@@ -25,7 +25,7 @@ describe('qdisk: with a real daemon', function () {
         <service name="chorale/cman" run_dir="${cluster.directory}"/>
         <clusternodes><clusternode name="n1" nodeid="1" ring0_addr="127.0.0.1"/></clusternodes>
         <quorumd ${disk !== 'absent' ? `device="${join(cluster.directory, disk)}"` : `label="${disk}"`}
-          votes="1" tko="2" reboot="0" scheduler="other"/>
+          votes="1" reboot="0" scheduler="other"/>
       </cluster>`,
     );
     return file;
