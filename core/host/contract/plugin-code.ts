@@ -38,7 +38,7 @@ export interface SwitchingEngine {
 /** @internal The code of a user's plugin on this node, as its engine sees it. core/replication/code/README.md has the design. */
 export interface PluginCode {
   readonly running: CodeName;
-  /** The engine comes from files, but the node has run the deployment with this revision since. */
+  /** The engine comes from files, but the node has run the deployment with this revision since. 0: it may have run one. */
   readonly supersededBy: number | undefined;
   readonly offered: CodeName | undefined;
   /** See `CodeStanding`. */

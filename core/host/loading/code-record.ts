@@ -5,7 +5,7 @@ import type { Store } from '../../base/store.js';
 export interface CodeRecord {
   /**
    * The revision of the last deployment that the node has loaded. A starting daemon loads its `service` sections before it knows the
-   * deployments, and their older code must not serve meanwhile.
+   * deployments, and their older code must not serve meanwhile. 0 if the record is unreadable, which may hide any deployment.
    */
   readonly deployed?: number | undefined;
   /** The code that has served last. Only that is certain to replay the log to the results that the clients have got. */
@@ -19,8 +19,11 @@ export class CodeRecords {
   constructor(private readonly store: Store) {}
 
   of(service: string): CodeRecord {
-    const stored = attempt(() => this.store.load(keyOf(service)));
-    return (stored && attempt(() => JSON.parse(new TextDecoder().decode(stored)) as CodeRecord | null)) ?? {};
+    const read = (): CodeRecord | null => {
+      const stored = this.store.load(keyOf(service));
+      return stored === undefined ? {} : (JSON.parse(new TextDecoder().decode(stored)) as CodeRecord | null);
+    };
+    return attempt(read) ?? { deployed: 0 };
   }
 
   set(service: string, record: CodeRecord): void {

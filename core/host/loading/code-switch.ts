@@ -65,7 +65,7 @@ export class CodeSwitch implements PluginCode {
     private readonly owner: CodeOwner,
   ) {
     this.revision = request.code?.revision ?? 0;
-    this.supersededBy = request.code ? undefined : records.of(this.name).deployed || undefined;
+    this.supersededBy = request.code ? undefined : records.of(this.name).deployed;
   }
 
   get name(): string {

@@ -88,6 +88,12 @@ export class CodeSwitches implements CodeOwner {
   refuseClients(name: string, reason: string | undefined): void {
     const service = this.host.service(name)!;
     if (reason !== undefined) this.log.log('warning', `Service ${name} does not serve on this node: ${reason}`);
+    if (reason !== undefined && service.code?.supersededBy === 0)
+      this.log.log(
+        'error',
+        `The file plugin-code.${name} in the state directory is unreadable. If service ${name} is not deployed and goes on waiting, ` +
+          'delete that file, and restart the daemon',
+      );
     if (!service.hasClients) return;
     if (reason === undefined) this.hub.register(service);
     else this.hub.fail(service, new CsError('ERR_TRY_AGAIN', reason));
@@ -142,7 +148,8 @@ export class CodeSwitches implements CodeOwner {
   /** Undoes a switch. Only a deployment that had served on this node before it goes on superseding the files. */
   private restore(service: HostedService, earlier: Predecessor, rejection: Rejection, predecessor?: Predecessor): void {
     const { name } = service;
-    this.records.set(name, { ...earlier.record, deployed: earlier.record.served?.revision });
+    const { deployed, served } = earlier.record;
+    this.records.set(name, { ...earlier.record, deployed: deployed === 0 ? 0 : served?.revision || undefined });
     this.replace(service, earlier.request, earlier.localRecords, predecessor);
     const restored = this.host.service(name);
     if (restored !== undefined && restored.code!.running.id !== rejection.id) this.reject(restored, rejection);

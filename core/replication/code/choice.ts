@@ -77,7 +77,7 @@ export class CodeChoice {
     const lacking = this.members.filter(({ node }) => !this.has(node));
     if (lacking.length === 0) return undefined;
     const nodes = nodeList(lacking.map(({ node }) => node));
-    if (code === undefined || this.members.some(({ revision }) => revision > 0))
+    if (code === undefined || this.members.some(({ revision, running }) => revision > 0 || running === undefined))
       return REPLICATION.raise('plugin-code-missing', { name, nodes });
     const others = [...new Set(lacking.map(({ running }) => describeCode(running!)))].join(' and ');
     return REPLICATION.raise('plugin-code-differs', { name, code: describeCode(code), nodes, others });

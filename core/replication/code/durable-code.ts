@@ -37,7 +37,7 @@ export class DurableCode<S> {
   announce(): Uint8Array {
     const { machine } = this.copy;
     const { isForeign } = machine;
-    const isOwn = machine.start?.code === this.code.running.id && !this.code.supersededBy;
+    const isOwn = machine.start?.code === this.code.running.id && this.code.supersededBy === undefined;
     const hasServed = isOwn && !isForeign && !this.copy.isLoading;
     return CodeStanding.encode({ ...standingOf(this.code, hasServed ? machine.position.epoch : 0), isForeign });
   }

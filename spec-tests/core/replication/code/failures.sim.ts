@@ -71,6 +71,19 @@ describe("a switch of a plugin's code", () => {
       });
     }
 
+  for (const isDeployed of [true, false])
+    it(`waits for the deployments if its record is damaged, and the plugin is ${isDeployed ? '' : 'not '}deployed`, async () => {
+      run = await new LedgerRun('memory', ledger('memory', 1), [1]).start();
+      const { cluster } = run;
+      if (isDeployed) await settled(cluster.deploy(1, ledger('memory', 2)));
+      cluster.crash(1);
+      cluster.disk(1).put('plugin-code.ledger', Uint8Array.of(0));
+      cluster.start();
+      const first = run.hosted(1).code!;
+      await run.serves(isDeployed ? 2 : 1);
+      expect(first.hasServed).to.equal(false);
+    });
+
   it('waits until the old code has read its log', async () => {
     run = await new LedgerRun('durable', ledger('durable', 1), [1, 2]).start();
     await add(1, 'before');
