@@ -22,10 +22,14 @@ export type FabricPort = 'open' | 'checking' | 'unknown' | 'closed' | 'fenced';
  */
 export type LocalWork = 'none' | 'frozen' | 'active' | 'leftover' | 'unknown';
 
+/** @internal An engine's wanted workloads in the whole cluster: it has none, all are frozen, or some may need a takeover. */
+export type ClusterWork = 'none' | 'frozen' | 'supervised';
+
 /** @internal */
 export interface ServiceWork {
   readonly service: string;
   readonly work: LocalWork;
+  readonly clusterWork: ClusterWork;
   /** The service is no longer loaded, and `work` is its last answer. */
   readonly hasEnded: boolean;
 }

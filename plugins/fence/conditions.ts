@@ -11,7 +11,8 @@ export const FENCE = defineConditions({
     severity: 'critical',
     follows: ['node-absent'],
     text: '{name} is not fenced yet, and its work waits: {state}',
-    notes: 'This ends by itself, unless the delay is -1.',
+    notes:
+      'This ends by itself, unless the delay is -1, or [all workloads are frozen](failover/applications.md#network-maintenance).',
   },
   'fence-victim-on-ring': {
     severity: 'critical',

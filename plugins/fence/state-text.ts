@@ -20,6 +20,8 @@ export function stateText(node: FenceNodeStatus, { nodes }: FenceStatus): string
       ? 'its watchdog is about to reset it'
       : `lost; counts as reset by its watchdog in ${Math.ceil(watchdogLeftMs / 1000)} s`;
   if (stage === 'fencing') return `being fenced by ${nodes.find(({ nodeId }) => nodeId === executor)?.name}`;
+  if (victim.awaitsUnfreeze)
+    return `lost; spared while all workloads are frozen: unfreeze one, or run "chorale fence node ${node.name}"`;
   if (victim.awaitsBoot && waitMs !== undefined) return `has ${Math.ceil(waitMs / 1000)} s left to start`;
   return waitMs === undefined ? 'lost; the delay has no end' : `lost; next attempt in ${Math.ceil(waitMs / 1000)} s`;
 }

@@ -20,6 +20,8 @@ export interface VictimStatus {
   readonly awaitsBoot?: true;
   /** @internal With `awaitsBoot`: this node has fenced it before a crash of its own, and waits without end. */
   readonly awaitsPeer?: true;
+  /** @internal See `Delays.awaitsUnfreeze`. */
+  readonly awaitsUnfreeze?: true;
   /** @internal See `Case`. */
   readonly wasRebooted?: true;
   readonly executor?: number;
@@ -104,6 +106,7 @@ export interface StatusSources extends Pick<
   readonly inventory: Inventory;
   waitMsOf(nodeId: number, one: Case): number | undefined;
   startWaitOf(nodeId: number, one: Case): StartWait | undefined;
+  awaitsUnfreeze(nodeId: number, one: Case): boolean;
   watchdogLeftMsOf(one: Case): number | undefined;
 }
 
@@ -115,6 +118,7 @@ export function statusOf({
   inventory,
   waitMsOf,
   startWaitOf,
+  awaitsUnfreeze,
   watchdogLeftMsOf,
   ...own
 }: StatusSources): FenceStatus {
@@ -134,6 +138,7 @@ export function statusOf({
       ...wait,
       ...(startWait && { awaitsBoot: true as const }),
       ...(startWait === 'peer' && { awaitsPeer: true as const }),
+      ...(stage === 'delay' && awaitsUnfreeze(nodeId, one) && { awaitsUnfreeze: true as const }),
       ...(wasRebooted && { wasRebooted }),
       ...(watchdogLeftMs !== undefined && { watchdogLeftMs }),
       ...(executor && { executor }),

@@ -1,4 +1,4 @@
-import type { LocalWork } from '../../base/fencing.js';
+import type { ClusterWork, LocalWork } from '../../base/fencing.js';
 import type { Synchronous } from '../../base/synchronous.js';
 import type { Departure, DepartureAnswer } from './departure.js';
 
@@ -6,6 +6,8 @@ import type { Departure, DepartureAnswer } from './departure.js';
 export interface Workloads {
   /** The node leaves the fence domain only with `none` or `frozen`, and unfences itself only with `none`. Default: `none`. */
   readonly localWork?: LocalWork;
+  /** @internal Default: `supervised` for an engine with `localWork`, and otherwise `none`. */
+  readonly clusterWork?: ClusterWork;
   /**
    * Whether the service can go on, with all its state, without these nodes. It answers for the whole ring from what this node knows,
    * quickly and without any effect. What it cannot tell is an obstacle. Default: yes.

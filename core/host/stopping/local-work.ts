@@ -1,4 +1,4 @@
-import type { LocalWork, ServiceWork } from '../../base/fencing.js';
+import type { ClusterWork, LocalWork, ServiceWork } from '../../base/fencing.js';
 import type { HostedService } from '../hosted-service.js';
 
 const ANSWERS: readonly LocalWork[] = ['frozen', 'active', 'leftover', 'unknown'];
@@ -10,8 +10,13 @@ export class LocalWorkTable {
   of(services: readonly HostedService[]): ServiceWork[] {
     const ended = [...this.ended].filter(([service]) => !services.some(({ name }) => name === service));
     return [
-      ...services.map((one) => ({ service: one.name, work: workOf(one), hasEnded: false })),
-      ...ended.map(([service, work]) => ({ service, work, hasEnded: true })),
+      ...services.map((one) => ({
+        service: one.name,
+        work: workOf(one),
+        clusterWork: clusterWorkOf(one),
+        hasEnded: false,
+      })),
+      ...ended.map(([service, work]) => ({ service, work, clusterWork: 'supervised' as const, hasEnded: true })),
     ];
   }
 
@@ -30,5 +35,13 @@ function workOf({ engine }: HostedService): LocalWork {
     return ANSWERS.find((answer) => answer === localWork) ?? 'none';
   } catch {
     return 'unknown';
+  }
+}
+
+function clusterWorkOf({ engine }: HostedService): ClusterWork {
+  try {
+    return engine.clusterWork ?? (engine.localWork === undefined ? 'none' : 'supervised');
+  } catch {
+    return 'supervised';
   }
 }

@@ -8,6 +8,8 @@ const REJOIN_MS = 1000;
 export interface DelayDependencies extends Pick<Dependencies, 'clock' | 'quorum' | 'contact' | 'configuration'> {
   /** This node must not fence that one by its own decision: see `LastRun.awaitedPeer`. */
   awaitsPeer(nodeId: number): boolean;
+  /** All workloads are frozen, and nothing else waits for a fencing. */
+  isInMaintenance(): boolean;
 }
 
 /** `boot`: the victim gets `startup_wait`. `peer`: it is awaited without end. */
@@ -71,17 +73,28 @@ export class Delays {
     return reason === 'startup' && delay === 'join' && failures === 0 && followsStop ? 'boot' : undefined;
   }
 
-  private delayMsOf(nodeId: number, one: Case, { since, leaseMs }: Schedule): number {
-    const { reason, delay, failures, waiters } = one;
+  /** Whether the victim may only be cut off for maintenance. Its fencing would release no work, and might end a frozen workload. */
+  awaitsUnfreeze(nodeId: number, one: Case): boolean {
+    return this.getsGrace(nodeId, one) && this.dependencies.isInMaintenance();
+  }
+
+  /** The victim may still run, and no operator has chosen the time of its fencing. */
+  private getsGrace(nodeId: number, { reason, delay, failures }: Case): boolean {
     const { configuration, contact } = this.dependencies;
-    const { postFailDelayMs, postJoinDelayMs, startupWaitMs, retryMs } = configuration();
+    const isDefault = configuration().postFailDelayMs === undefined && delay !== 'none';
+    return isDefault && reason === 'failed' && failures === 0 && !contact.hasEnded(nodeId);
+  }
+
+  private delayMsOf(nodeId: number, one: Case, { since, leaseMs }: Schedule): number {
+    const { delay, failures, waiters } = one;
+    const { postFailDelayMs, postJoinDelayMs, startupWaitMs, retryMs } = this.dependencies.configuration();
     const startWait = this.startWaitOf(nodeId, one);
     if (startWait !== undefined) return startWait === 'peer' ? Infinity : startupWaitMs;
     if (failures > 0) return waiters.length > 0 ? 0 : retryMs;
     if (delay === 'none') return 0;
     const configuredMs = delay === 'join' ? postJoinDelayMs : postFailDelayMs;
-    const getsGrace = postFailDelayMs === undefined && reason === 'failed' && !contact.hasEnded(nodeId);
-    if (!getsGrace) return configuredMs ?? 0;
+    if (!this.getsGrace(nodeId, one)) return configuredMs ?? 0;
+    if (this.awaitsUnfreeze(nodeId, one)) return Infinity;
     return Math.max(configuredMs ?? 0, leaseMs > 0 ? this.graceMsOf(leaseMs) : this.rejoinDeadlineOf(nodeId) - since);
   }
 

@@ -38,7 +38,7 @@ export class DlmWatch {
       );
   }
 
-  private get isInUse(): boolean {
+  get isInUse(): boolean {
     return nodesIn(KNOWN_GROUPS.dlm, this.processGroups()).length > 0 || this.work.hasKernelState;
   }
 }

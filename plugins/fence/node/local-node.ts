@@ -98,6 +98,8 @@ export class LocalNode {
       watchdogMs: () => this.watchdog.configuredMs,
       isQuorateWithout: (nodes) => obstacleWithout(uses.quorumProvider(), nodes) === undefined,
       awaitsPeer: (peer) => this.awaitsPeer(peer),
+      // In a pair whose halves both keep quorum, only the fencing ends the split brain.
+      isInMaintenance: () => this.work.areAllFrozen && !this.dlm.isInUse && !hasRivalPair(context),
       switched: (peer) => (hasRivalPair(context) ? this.lastRun.fenced(peer) : undefined),
       rules: () => context.cluster?.rules(),
     });
@@ -182,6 +184,7 @@ export class LocalNode {
       otherFencers: otherFencersOf(this.uses.processGroups()),
       waitMsOf: (victim, one) => this.executor.waitMsOf(victim, one),
       startWaitOf: (victim, one) => this.executor.delays.startWaitOf(victim, one),
+      awaitsUnfreeze: (victim, one) => this.executor.delays.awaitsUnfreeze(victim, one),
       times: this.executor.times,
       watchdogLeftMsOf: ({ id }) => this.wait.leftMsOf(id),
     });
@@ -286,7 +289,7 @@ export class LocalNode {
     if (this.isCurrent) this.declare(state);
     // Other services may still be synchronizing, and the end of that has no notice.
     if (this.isCurrent && !this.isSettled) this.settling.start(SETTLING_POLL_MS);
-    else if (this.hasUnfencedWork) this.settling.start(WORK_POLL_MS);
+    else if (this.hasUnfencedWork || this.awaitsUnfreeze) this.settling.start(WORK_POLL_MS);
     this.replica.updated();
     if (this.executor.isStopping && this.executor.attempts.isIdle)
       for (const done of this.whenFinished.splice(0)) done();
@@ -324,6 +327,11 @@ export class LocalNode {
   private readConfiguration(): void {
     this.configuration = this.source.read();
     for (const problem of this.configuration.problems) this.context.log.log('error', problem);
+  }
+
+  /** No event tells this service of an unfreeze. */
+  private get awaitsUnfreeze(): boolean {
+    return this.replica.state().cases.some(([nodeId, one]) => this.executor.delays.awaitsUnfreeze(nodeId, one));
   }
 
   private get hasUnfencedWork(): boolean {

@@ -24,6 +24,12 @@ export class OwnWork {
     return this.context.localWork?.().some(({ work }) => work !== 'none' && work !== 'frozen') === true;
   }
 
+  /** The cluster has workloads, and each of them is frozen. */
+  get areAllFrozen(): boolean {
+    const all = this.context.localWork?.().map(({ clusterWork }) => clusterWork) ?? [];
+    return all.includes('frozen') && !all.includes('supervised');
+  }
+
   /** All start records have been read. */
   get isKnown(): boolean {
     return this.context.localWork?.().some(({ work }) => work === 'unknown') !== true;

@@ -231,7 +231,7 @@ describe('rgmanager: requests', () => {
   });
 
   it('neither checks, stops nor fails over a frozen service', async () => {
-    const world = await started([service('web')]);
+    const world = await started([service('web')], { fenceDaemon: { post_fail_delay: '0' } });
     await world.request('freeze', 'web');
     for (const action of ['disable', 'stop', 'restart', 'relocate', 'enable'] as const)
       expect(await codeOf(world, action, 'web')).to.equal('frozen');

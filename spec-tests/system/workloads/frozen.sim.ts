@@ -4,6 +4,8 @@ import { SimulatedCluster } from 'chorale/testing';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import { Operations } from '../../../plugins/amf/protocol.js';
 import { RULES } from '../../../plugins/amf/rules.js';
+import type { FenceEngine } from '../../../plugins/fence/engine.js';
+import { warningsOf } from '../../../plugins/fence/warnings.js';
 import type { ManagerEngine } from '../../../plugins/rgmanager/engine.js';
 import { amfOn } from '../../core/features/management/operated-cluster.js';
 
@@ -37,6 +39,15 @@ function fileOf({ manager, fencing, hasLeases, isWaived }: Setup): string {
     <service name="chorale/${manager}"/>${manager === 'rgmanager' ? rm : ''}</cluster>`;
 }
 
+function amfFileOf({ isWaived }: Setup, names: readonly string[]): string {
+  const applicationOf = (name: string) => ({
+    nodes: NODES.map((id) => `n${id}`),
+    ...(isWaived && { fencing: false }),
+    components: { [name]: { agent: `lsb:${name}`, commandTimeout: 2000 } },
+  });
+  return JSON.stringify({ applications: Object.fromEntries(names.map((name) => [name, applicationOf(name)])) });
+}
+
 describe('a frozen workload without quorum', function () {
   this.timeout(120_000);
   let cluster: MachineCluster;
@@ -56,13 +67,13 @@ describe('a frozen workload without quorum', function () {
     for (const nodes of Object.values(active)) nodes.delete(id);
   }
 
-  async function freeze(on: boolean, via = 2): Promise<void> {
+  async function freeze(on: boolean, name = 'shop'): Promise<void> {
     if (setup.manager === 'amf') {
-      const amf = await amfOn(cluster, via);
-      await cluster.settled(amf.perform(Operations.freeze, { application: 'safApp=shop', on }));
+      const amf = await amfOn(cluster, 2);
+      await cluster.settled(amf.perform(Operations.freeze, { application: `safApp=${name}`, on }));
     } else {
-      const request = { action: on ? 'freeze' : 'unfreeze', service: 'shop' } as const;
-      const result = new Promise((resolve) => (engineOf(via) as ManagerEngine).request(request, resolve));
+      const request = { action: on ? 'freeze' : 'unfreeze', service: name } as const;
+      const result = new Promise((resolve) => (engineOf(2) as ManagerEngine).request(request, resolve));
       expect(await cluster.settled(result)).to.include({ code: 'success' });
     }
   }
@@ -71,11 +82,6 @@ describe('a frozen workload without quorum', function () {
     [setup, actions, canFence] = [given, [], true];
     active = { shop: new Set(), other: new Set() };
     cluster = (await SimulatedCluster.fromConfiguration(fileOf(setup))) as MachineCluster;
-    const applicationOf = (name: string) => ({
-      nodes: NODES.map((id) => `n${id}`),
-      ...(setup.isWaived && { fencing: false }),
-      components: { [name]: { agent: `lsb:${name}`, commandTimeout: 2000 } },
-    });
     for (const id of NODES) {
       const machine = cluster.machine(id);
       for (const [name, nodes] of Object.entries(active)) {
@@ -101,8 +107,7 @@ describe('a frozen workload without quorum', function () {
         if (victim !== undefined && canFence) powerOff(Number(victim));
         agent.exit(canFence ? 0 : 1);
       });
-      const applications = { shop: applicationOf('shop'), other: applicationOf('other') };
-      machine.writeFile('amf.json', JSON.stringify({ applications }));
+      machine.writeFile('amf.json', amfFileOf(setup, ['shop', 'other']));
     }
     await cluster.start();
     await cluster.until(() => active.shop.has(1) && active.other.has(1), 'the first starts');
@@ -202,6 +207,31 @@ describe('a frozen workload without quorum', function () {
     cluster.partition();
     await assertUndisturbed();
   });
+
+  for (const manager of ['amf', 'rgmanager'] as const) {
+    it(`${manager}: gets no node fenced while all workloads are frozen, however the links go and return`, async () => {
+      await start({ manager, fencing: '' });
+      await freeze(true, 'other');
+      for (const rings of [[[1], [2, 3]], [[1], [2], [3]], [[1], [2, 3]], []]) {
+        cluster.partition(...rings);
+        await cluster.run(15_000);
+        expect([...active.shop]).to.deep.equal([1]);
+      }
+      await assertUndisturbed();
+    });
+
+    it(`${manager}: gets its node fenced as soon as a workload is unfrozen`, async () => {
+      await start({ manager, fencing: '' });
+      await freeze(true, 'other');
+      cluster.partition([1], [2, 3]);
+      await cluster.run(15_000);
+      const { status } = cluster.node(2).host.service('fence')!.engine as FenceEngine;
+      expect(warningsOf(status).join()).to.contain('all workloads are frozen');
+      await freeze(false);
+      await cluster.until(() => actions.length > 0, 'the failover', 5000);
+      expect(actions).to.deep.equal(['start on 2']);
+    });
+  }
 
   it('is adopted by a resource manager that restarts without quorum', async () => {
     await start({ manager: 'rgmanager', fencing: '' });
