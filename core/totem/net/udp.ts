@@ -60,7 +60,8 @@ export class MulticastCarrier extends UdpCarrier {
   /** The addon reports a frame's source as an index into a list, so an unknown host is added to that list for its next frame. */
   sourceOf(index: number): string | undefined {
     const known = this.sources[this.endpoints.sources[index]!];
-    if (known !== undefined) return known;
+    // A reload may have shortened the list since the frame arrived. That must not end the blocking.
+    if (known !== undefined || this.options.blockUnlistedIps) return known;
     const suspects = this.endpoints.takeSuspects();
     const added = suspects.map(({ address }) => address).filter((one) => one !== '' && !this.sources.includes(one));
     this.sources = [...this.sources, ...added].slice(0, MAX_SOURCES);
