@@ -78,6 +78,8 @@ export class Connection implements ClientChannel, Multicaster {
   /** The service knows that the client is gone, and that its last requests wait. */
   private isExiting = false;
   private flowControl: number = FlowControl.OPEN;
+  /** The client may send, but its requests stay unread. */
+  private isDeferred = false;
   /** The service wants no more multicasts for now. */
   private isRefused = false;
   /** The library is told to refuse multicasts, for that reason or because of the client's own backlog. */
@@ -201,7 +203,7 @@ export class Connection implements ClientChannel, Multicaster {
   }
 
   private get blocked(): boolean {
-    return this.cut || this.flowControl !== FlowControl.OPEN || (this.held >= 0 && !this.resumed);
+    return this.cut || this.isDeferred || this.flowControl !== FlowControl.OPEN || (this.held >= 0 && !this.resumed);
   }
 
   respond(parts: readonly Uint8Array[]): void {
@@ -262,10 +264,11 @@ export class Connection implements ClientChannel, Multicaster {
     this.backlog.clear();
   }
 
-  setFlowControl(value: number): void {
-    if (value === this.flowControl) return;
-    if (value !== FlowControl.OPEN) this.counts.flowControlCount++;
+  setFlowControl(value: number, isDeferred: boolean): void {
+    if (value === this.flowControl && isDeferred === this.isDeferred) return;
+    if (value !== FlowControl.OPEN && value !== this.flowControl) this.counts.flowControlCount++;
     this.flowControl = value;
+    this.isDeferred = isDeferred;
     this.carrier?.setFlowControl(this.flowControlWord);
     this.ready = this.carrier !== undefined && !this.blocked && this.hasWork;
     if (this.ready) this.host.due(this);

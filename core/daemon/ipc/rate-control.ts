@@ -6,11 +6,14 @@ export type QueueLevel = 'low' | 'good' | 'high' | 'critical';
 /**
  * Synchronization waits for the quorum device's vote. corosync-qdevice reads cmap after a reload, which may load a plugin
  * and so start a synchronization, and it cannot vote while that read blocks.
- *
- * CPG and EVS announce members before the synchronization ends, and programs send from that callback without a retry. The host holds
- * their multicasts until the end.
  */
-const SERVED_IN_SYNCHRONIZATION: ReadonlySet<string> = new Set(['votequorum', 'cmap', 'cpg', 'evs']);
+const SERVED_IN_SYNCHRONIZATION: ReadonlySet<string> = new Set(['votequorum', 'cmap']);
+
+/**
+ * These announce members before the synchronization ends, and programs send from that callback without a retry. Their requests are
+ * accepted, and read afterwards. If they were read at once, a join or a fragment would get TRY_AGAIN, which libcpg does not retry.
+ */
+const DEFERRED_IN_SYNCHRONIZATION: ReadonlySet<string> = new Set(['cpg', 'evs']);
 
 /** Requests per client and round, by level. */
 const REQUESTS_AT_ONCE: Readonly<Record<QueueLevel, number>> = { low: 50, good: 5, high: 1, critical: 1 };
@@ -38,7 +41,13 @@ export class RateControl {
     // Clients with sessions limit themselves, and must be able to renew them however busy the ring is.
     if (this.hasSessions?.(service) === true) return FlowControl.OPEN;
     if (this.level === 'critical') return FlowControl.LIMITED;
-    return this.synchronizing && !SERVED_IN_SYNCHRONIZATION.has(service) ? FlowControl.LIMITED : FlowControl.OPEN;
+    if (!this.synchronizing || SERVED_IN_SYNCHRONIZATION.has(service) || this.defers(service)) return FlowControl.OPEN;
+    return FlowControl.LIMITED;
+  }
+
+  /** Whether the requests of a service's clients stay unread, even if flow control is OPEN. */
+  defers(service: string): boolean {
+    return this.synchronizing && DEFERRED_IN_SYNCHRONIZATION.has(service);
   }
 
   get requestsAtOnce(): number {

@@ -322,7 +322,7 @@ export class LibqbServer implements ConnectionHost {
 
   private applyFlowControl(): void {
     for (const connection of this.connections.keys()) {
-      connection.setFlowControl(this.rate.valueFor(connection.service));
+      connection.setFlowControl(this.rate.valueFor(connection.service), this.rate.defers(connection.service));
     }
   }
 

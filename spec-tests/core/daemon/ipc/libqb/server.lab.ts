@@ -234,15 +234,18 @@ describe("libqb's server", function () {
     expect(services.map((service) => rate.valueFor(service))).to.deep.equal([2, 2, 0, 0, 0, 0]);
   });
 
-  it('accepts a multicast during synchronization, and sends it afterwards', async () => {
-    const client = await connect();
+  it("accepts CPG's requests during synchronization, and handles them afterwards, so that none gets TRY_AGAIN", async () => {
+    const [client, votequorum] = [await connect(), await connect('votequorum')];
     fixture.server.synchronizing = fixture.ring.synchronizing = true;
     expect(client.requests.flowControl).to.equal(0);
+    client.send(Request.ECHO, u32s(1));
     client.send(Request.MULTICAST, u32s(1));
-    await client.until('it to wait', () => fixture.server.status[0]!.requests === 1);
+    votequorum.send(Request.ECHO, u32s(2));
+    expect(u32(await votequorum.response(), 24)).to.equal(2);
+    expect(client.takeResponse()).to.equal(undefined);
     expect(fixture.cpg.multicasts).to.deep.equal([]);
     fixture.server.synchronizing = fixture.ring.synchronizing = false;
-    fixture.ring.token();
+    expect(u32(await client.response(), 24)).to.equal(1);
     await client.until('it to go', () => fixture.cpg.multicasts.length === 1);
   });
 
