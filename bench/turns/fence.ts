@@ -47,6 +47,12 @@ export const fence: Scenario = {
         [one] = (await rig.callers(1)) as [Caller];
         await until(async () => (await status()).devices[0]!.error !== '');
       }),
+      row('leave, join; fence_tool', async () => {
+        await one.call(Fence.leave);
+        await until(async () => (await status()).nodes[0]!.state !== 'member');
+        await one.call(Fence.join);
+        await until(async () => (await status()).nodes[0]!.state === 'member');
+      }),
       row('expired; the watchdog of a node that has never joined', () => fencedBy('watchdog')),
       row('override; fence_ack_manual', async (rig) => {
         await joinAndFail(rig);

@@ -5,6 +5,7 @@ export const DEVICE_EVENT = { portChanged: 0, failed: 1, gone: 2 } as const;
 
 /** The port of an RDMA device that has a node's address. */
 export interface NativeVerbsPort {
+  /** @internal */
   readonly number: number;
   /** It is active, and a member of its partition. */
   readonly isUp: boolean;
@@ -17,10 +18,11 @@ export interface NativeVerbsPort {
   /** The 16-byte GID, and its index in the GID table, which may change. */
   readonly gid: Uint8Array;
   readonly gidIndex: number;
-  /** The InfiniBand partition of the address, without the membership bit; 0 on Ethernet. */
+  /** @internal The InfiniBand partition of the address, without the membership bit; 0 on Ethernet. */
   readonly partition: number;
-  /** A limited member of a partition reaches only full ones. */
+  /** @internal A limited member of a partition reaches only full ones. */
   readonly membership: 'none' | 'limited' | 'full';
+  /** @internal */
   readonly pkeyIndex: number;
 }
 

@@ -54,6 +54,7 @@ const POLICY =
   'domain autostart exclusive recovery max_restarts restart_expire_time depend depend_mode priority hardrecovery';
 const MOUNT = 'mountpoint fstype options force_unmount self_fence use_findmnt';
 const DISK = `${MOUNT} device nfslock fsid nfsrestart`;
+const SERVER = 'shutdown_wait service_name';
 
 /** The resource manager's built-in types. */
 export const RESOURCES: Readonly<Record<string, ElementRule>> = {
@@ -73,6 +74,15 @@ export const RESOURCES: Readonly<Record<string, ElementRule>> = {
     'use_virsh xmlfile path snapshot hypervisor hypervisor_uri no_kill',
   ),
   systemd: resource(),
+  apache: resource(SERVER, 'server_root config_file httpd httpd_options'),
+  mysql: resource(SERVER, 'config_file listen_address mysqld_options startup_wait'),
+  'postgres-8': resource(SERVER, 'config_file postmaster_user postmaster_options startup_wait'),
+  named: resource(SERVER, 'config_file named_options named_working_dir named_sdb update_source'),
+  openldap: resource(SERVER, 'config_file url_list slapd_options'),
+  'tomcat-5': resource(SERVER, 'config_file tomcat_user catalina_options catalina_base'),
+  'tomcat-6': resource(SERVER, 'config_file'),
+  samba: resource(SERVER, 'config_file smbd_options nmbd_options'),
+  smb: resource(SERVER, 'workgroup'),
 };
 
 /** Only the agent's metadata tells the parameters of any other type. */

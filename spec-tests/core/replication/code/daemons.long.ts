@@ -92,7 +92,11 @@ describe(`a plugin on daemons that are upgraded from release ${PREVIOUS_RELEASE.
 
       const recording = join(cluster.stateDirectory(1), 'flight-recorder');
       const replay = async (): Promise<string> => {
-        const { code, stdout, stderr } = await run(CHORALE, ['replay', recording, '--verify', '--plugins'], cluster.env);
+        const { code, stdout, stderr } = await run(
+          CHORALE,
+          ['replay', recording, '--verify', '--plugins'],
+          cluster.env,
+        );
         expect(code, `${stdout.slice(-2000)}${stderr}`).to.equal(0);
         return stdout;
       };

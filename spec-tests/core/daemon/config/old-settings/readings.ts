@@ -3,19 +3,19 @@ import {
   childrenOf,
   parseClusterDocument,
   type ClusterElement,
-} from '../../../core/base/cluster-document.js';
-import { ConfigError } from '../../../core/daemon/config/errors.js';
-import { loadConfig } from '../../../core/daemon/config/load.js';
-import type { ClusterConfig } from '../../../core/daemon/config/model.js';
-import { checkConfiguration } from '../../../plugins/amf/configuration/index.js';
-import { portableText } from '../../../plugins/amf/configuration/portable.js';
-import { readConfiguration as readCman } from '../../../plugins/cman/model/configuration.js';
-import { readSettings as readQuorumDisk } from '../../../plugins/cman/qdisk/settings.js';
-import { configurationOf as readFencing } from '../../../plugins/fence/configuration/document.js';
-import { MAPPINGS } from '../../../plugins/rgmanager/agents/mappings.js';
-import { readConfiguration as readServices } from '../../../plugins/rgmanager/configuration/read.js';
-import type { Resource } from '../../../plugins/rgmanager/configuration/types.js';
-import { fakeHost } from '../../core/daemon/config/host.js';
+} from '../../../../../core/base/cluster-document.js';
+import { ConfigError } from '../../../../../core/daemon/config/errors.js';
+import { loadConfig } from '../../../../../core/daemon/config/load.js';
+import type { ClusterConfig } from '../../../../../core/daemon/config/model.js';
+import { checkConfiguration } from '../../../../../plugins/amf/configuration/index.js';
+import { portableText } from '../../../../../plugins/amf/configuration/portable.js';
+import { readConfiguration as readCman } from '../../../../../plugins/cman/model/configuration.js';
+import { readSettings as readQuorumDisk } from '../../../../../plugins/cman/qdisk/settings.js';
+import { configurationOf as readFencing } from '../../../../../plugins/fence/configuration/document.js';
+import { MAPPINGS } from '../../../../../plugins/rgmanager/agents/mappings.js';
+import { readConfiguration as readServices } from '../../../../../plugins/rgmanager/configuration/read.js';
+import type { Resource } from '../../../../../plugins/rgmanager/configuration/types.js';
+import { fakeHost } from '../host.js';
 
 export interface Reading {
   /** The values that the engines work with. It has no copy of the file. Undefined if the file is refused. */
@@ -91,6 +91,7 @@ function callsOf(resource: Resource): unknown {
   const call = { resource, action: 'status', depth: 20, timeoutMs: 0, references: 0, target: 'a' } as const;
   const calls = [
     type === 'script' ? parameters : MAPPINGS[type]?.translate(parameters, call),
+    MAPPINGS[type]?.prepare?.(parameters, call),
     OWN_PARAMETERS.map((name) => parameters[name]),
   ];
   return { ...resource, parameters: calls, children: children.map(callsOf) };

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'chai';
-import { findDirective } from '../../../core/base/directives/index.js';
-import { CLUSTER, RESOURCES, type ElementRule } from '../../../core/daemon/config/cluster-conf/schema.js';
+import { findDirective } from '../../../../../core/base/directives/index.js';
+import { CLUSTER, RESOURCES, type ElementRule } from '../../../../../core/daemon/config/cluster-conf/schema.js';
 import * as files from './files.js';
 import { changed, part, type Part } from './files.js';
 import * as manuals from './manuals.js';
