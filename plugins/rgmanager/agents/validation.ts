@@ -63,8 +63,8 @@ export function checkParameters({ element, type, values }: Definition, findings:
   for (const [name, remedy] of Object.entries(WITHOUT_EFFECT))
     if (name in values && flagOf(values[name]) !== false) warn(name, remedy);
   if (element[0] === 'nfsexport' && 'device' in element[1]) warn('device', 'remove it, because the path is exported');
-  if ((element[0] === 'nfsclient' || type.isServer) && 'service_name' in element[1])
-    warn('service_name', WITHOUT_EFFECT['svcname']!);
+  if (element[0] === 'nfsclient' && 'service_name' in element[1]) warn('service_name', WITHOUT_EFFECT['svcname']!);
+  if (type.isServer && 'service_name' in element[1]) warn('service_name', 'remove it, because its own service counts');
   if (read.choice('migrate', ['live', 'pause']) === 'pause')
     warn('migrate="pause"', 'remove it, because migration is live');
   if (flagOf(values['use_virsh']) === false) warn('use_virsh="0"', 'define the machine in libvirt, and remove it');
