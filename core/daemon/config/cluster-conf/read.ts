@@ -9,7 +9,7 @@ import { childrenOf, clusterNodesOf, withTrimmedValues, type ClusterElement } fr
 import { LOG_DIRECTORY, loggingSections } from './logging.js';
 import { nodelistSection } from './nodes.js';
 import { override } from './overrides.js';
-import { quorumSection } from './quorum.js';
+import { preferDiskToTwoNode, quorumSection } from './quorum.js';
 import { warnOfSchemaViolations } from './schema-warnings.js';
 import { serviceSections } from './services.js';
 import { totemSection } from './totem.js';
@@ -20,6 +20,7 @@ import { totemSection } from './totem.js';
  */
 export async function clusterSectionsOn(host: Environment, written: ClusterElement, report: Report): Promise<Section> {
   await override(written, host, report);
+  preferDiskToTwoNode(written, report);
   const cluster = withTrimmedValues(written);
   const { origin } = cluster;
   checkRoot(cluster, report);

@@ -121,6 +121,21 @@ describe('cluster.conf: the ring', () => {
     expect(keyOf(root, 'service.name')).to.equal('chorale/cman');
     expect(keyOf(root, 'service.ver')).to.equal('0');
   });
+
+  for (const [votes, cman] of [
+    ['', { expected_votes: '3' }],
+    ['votes="2"', { expected_votes: '4' }],
+    ['votes="0"', { two_node: '1', expected_votes: '1' }],
+  ] as const) {
+    it(`lets a quorum disk with votes replace two_node: <quorumd ${votes}>`, async () => {
+      const text = clusterConf(`<cman two_node="1" expected_votes="1"/><quorumd label="shop" ${votes}/>`);
+      const [, , children] = JSON.parse((await entry(text, CLUSTER_DOCUMENT_KEY)) as string) as DocumentNode;
+      expect(children.find(([name]) => name === 'cman')![1]).to.deep.equal({ ...cman, cluster_id: '3169' });
+      const { config, warnings } = await loadCluster(text);
+      expect(config.quorum).to.include({ twoNode: 'two_node' in cman, expectedVotes: Number(cman.expected_votes) });
+      expect(warnings.join()).to.match('two_node' in cman ? /^$/ : /cman\/@two_node: is ignored.*expected_votes="[34]"/);
+    });
+  }
 });
 
 describe('cluster.conf: the node', () => {
