@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import type { HostCheck } from 'chorale/sdk/cli';
 import { listsService } from 'chorale/sdk/internal';
 import { MAPPINGS, mappedPath } from '../agents/mappings.js';
@@ -26,6 +27,11 @@ const hostCheck: HostCheck = async (keys) => {
     } else for (const text of missingProgramsOf(resource)) warnings.add(text);
     if (path !== undefined && type.startsWith('nfs') && !isInstalled('exportfs'))
       warnings.add('NFS exports cannot start on this node: install the package nfs-kernel-server');
+    const link = type === 'ip' ? parameters['prefer_interface'] : undefined;
+    if (link && !existsSync(`/sys/class/net/${link}`))
+      warnings.add(
+        `${id} cannot start on this node, which has no interface ${link}: correct or remove prefer_interface`,
+      );
     children.forEach(check);
   };
   for (const service of configuration.services) if (mayRun(source, service)) check(service.root);

@@ -25,7 +25,7 @@ const atPath = (programs: string[]): Need => ({ programs, remedy: 'install it, o
 const isOn = (name: string) => (resource: Resource) => flagOf(resource.parameters[name]) === true;
 const isCifs = ({ parameters }: Resource): boolean => parameters['fstype'] === 'cifs';
 
-const ofServer = (types: string[], name: string, ...programs: string[]): Need => ({
+const ofBuiltIn = (types: string[], name: string, ...programs: string[]): Need => ({
   ...ofPackage(name),
   programs,
   types,
@@ -64,16 +64,18 @@ const NEEDS: readonly Need[] = [
   { ...ofPackage('nfs-common', 'mount.nfs'), types: ['netfs'], applies: (one) => !isCifs(one) },
   { ...ofPackage('cifs-utils', 'mount.cifs'), types: ['netfs'], applies: isCifs },
   { ...ofPackage('libvirt-clients'), programs: ['virsh', 'xm'], types: ['vm'] },
-  ofServer(['apache'], 'apache2', 'apache2', 'httpd'),
-  ofServer(['apache'], 'wget', 'wget', 'curl'),
-  ofServer(['mysql'], 'mariadb-server', 'mysqld_safe'),
-  ofServer(['postgres-8'], 'postgresql', 'pg_ctlcluster', 'pg_ctl'),
-  ofServer(['named'], 'bind9', 'named'),
-  ofServer(['openldap'], 'slapd', 'slapd'),
-  ofServer(['openldap'], 'ldap-utils', 'ldapsearch'),
-  ofServer(['tomcat-5', 'tomcat-6'], 'tomcat10', 'java'),
-  ofServer(['tomcat-5', 'tomcat-6'], 'wget', 'wget'),
-  ofServer(['samba', 'smb'], 'samba', 'smbd'),
+  ofBuiltIn(['fs', 'clusterfs', 'netfs'], 'kmod', 'modprobe'),
+  ofBuiltIn(['fs', 'clusterfs', 'netfs'], 'psmisc', 'fuser'),
+  ofBuiltIn(['apache'], 'apache2', 'apache2', 'httpd'),
+  ofBuiltIn(['apache'], 'wget', 'wget', 'curl'),
+  ofBuiltIn(['mysql'], 'mariadb-server', 'mysqld_safe'),
+  ofBuiltIn(['postgres-8'], 'postgresql', 'pg_ctlcluster', 'pg_ctl'),
+  ofBuiltIn(['named'], 'bind9', 'named'),
+  ofBuiltIn(['openldap'], 'slapd', 'slapd'),
+  ofBuiltIn(['openldap'], 'ldap-utils', 'ldapsearch'),
+  ofBuiltIn(['tomcat-5', 'tomcat-6'], 'tomcat10', 'java'),
+  ofBuiltIn(['tomcat-5', 'tomcat-6'], 'wget', 'wget'),
+  ofBuiltIn(['samba', 'smb'], 'samba', 'smbd'),
 ];
 
 /** All resources of a type share one `agent`. */

@@ -133,7 +133,9 @@ describe('cluster.conf: the ring', () => {
       expect(children.find(([name]) => name === 'cman')![1]).to.deep.equal({ ...cman, cluster_id: '3169' });
       const { config, warnings } = await loadCluster(text);
       expect(config.quorum).to.include({ twoNode: 'two_node' in cman, expectedVotes: Number(cman.expected_votes) });
-      expect(warnings.join()).to.match('two_node' in cman ? /^$/ : /cman\/@two_node: is ignored.*expected_votes="[34]"/);
+      expect(warnings.join()).to.match(
+        'two_node' in cman ? /^$/ : /cman\/@two_node: is ignored.*expected_votes="[34]"/,
+      );
     });
   }
 });

@@ -84,6 +84,18 @@ exit $(cat ${directory}/code)\n`;
     });
   });
 
+  it('warns of a prefer_interface that the node lacks', async () => {
+    writeAgent('ocf/resource.d/heartbeat/IPaddr2');
+    const warningsFor = async (link: string): Promise<string> =>
+      (
+        await check(`<service name="a"><ip address="192.0.2.10" prefer_interface="${link}"/></service>`)
+      ).warnings.join();
+    expect(await warningsFor('absent0')).to.include(
+      'ip:192.0.2.10 cannot start on this node, which has no interface absent0',
+    );
+    expect(await warningsFor('lo')).not.to.include('interface');
+  });
+
   it('warns of fencing="no" in the check of the file', async () => {
     expect((await check('')).warnings).to.deep.equal([]);
     attributes += ' fencing="no"';
