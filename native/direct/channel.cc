@@ -55,7 +55,9 @@ std::unique_ptr<Channel> Channel::Open(const ChannelOptions& options, std::strin
 }
 
 Channel::Channel(const ChannelOptions& options)
-    : options_(options), polledAt_(Now()), poll_(sysconf(_SC_NPROCESSORS_ONLN) > 1 ? options.pollTime : 0), process_(getpid()) {}
+    : options_(options), polledAt_(Now()), process_(getpid()) {
+  if (sysconf(_SC_NPROCESSORS_ONLN) > 1) poll_.limit = options.pollTime;
+}
 
 bool Channel::Prepare(std::string* error) {
   if (!sockets_.Open(options_.addresses, options_.port, error)) return false;
@@ -266,7 +268,7 @@ bool Channel::TakeLocked(Event* event) {
   if (!hasSlept_) return false;
   hasSlept_ = false;
   const uint64_t now = Now();
-  if (Work(now)) poll_.Came(now);
+  if (Work(now)) adaptive_poll_came(&poll_, now);
   return Pop(event);
 }
 
@@ -276,17 +278,17 @@ bool Channel::Next(Event* event) {
   uint64_t now = Now();
   sleptAt_ = now;
   Settle(now);
-  for (const uint64_t until = poll_.Begin(now); now < until; now = Now()) {
+  for (const uint64_t until = adaptive_poll_begin(&poll_, now); now < until; now = Now()) {
     // Another thread may have something to send, or the peer may be waiting for this CPU.
     guard.unlock();
     sched_yield();
     guard.lock();
     if (!Work(now)) continue;
-    poll_.Came(now);
+    adaptive_poll_came(&poll_, now);
     if (Pop(event)) return true;
     Settle(now);
   }
-  poll_.Missed();
+  adaptive_poll_missed(&poll_);
   if (hasCards_) {
     SleepCards();
     if (Work(now) && Pop(event)) return true;
@@ -309,7 +311,7 @@ void Channel::Await(int milliseconds) {
     if (isStale) return;
     sockets_.TakeAwaited(this);
     cameAt_ = now;
-    poll_.Came(now);
+    adaptive_poll_came(&poll_, now);
     hasSlept_ = false;
     if (now >= armedFor_) Tick(now);
     return;

@@ -8,8 +8,8 @@
 #include <thread>
 #include <vector>
 
+#include "../src/adaptive_poll.h"
 #include "group.h"
-#include "adaptive_poll.h"
 #include "remote.h"
 #include "queue.h"
 #include "sockets.h"
@@ -132,7 +132,7 @@ class Channel : private Receiver, private Listener {
   uint64_t polledAt_;
   uint64_t cameAt_ = 0;
   uint64_t sleptAt_ = 0;
-  AdaptivePoll poll_;
+  adaptive_poll poll_{};
 
   std::map<uint32_t, std::unique_ptr<Remote>> remotes_;
   /** The sender of the last datagram, which probably sends the next one too. */

@@ -17,6 +17,7 @@
 #include <linux/sockios.h>
 #include <qb/qbipcc.h>
 
+#include "../../src/adaptive_poll.h"
 #include "daemon.h"
 #include "wire.h"
 
@@ -25,6 +26,8 @@ enum {
     CONNECT_MS = 5000,
     /* A daemon that has died does not end the wait for a response, so that wait checks the connection at this interval. */
     RESPONSE_CHECK_MS = 500,
+    /* A daemon answers a local call within this time, including this thread's wake-up. */
+    POLL_NS = 60000,
     PROCESS_DIGITS = 16,
     /* Requests between two checks of the socket's queue of wake-up bytes, and the maximum size of that queue. */
     WAKEUPS_PER_CHECK = 64,
@@ -37,6 +40,7 @@ struct wire {
     int woken;
     int alarms[2];
     unsigned wakeups;
+    struct adaptive_poll poll;
     /* Forked children have the same connection. */
     pid_t owner;
     uint64_t origin;
@@ -131,7 +135,7 @@ SaAisErrorT wire_connect(const char *service, size_t max_message, struct wire **
         return refusal(error);
     }
     daemon_reached(daemon);
-    *wire = (struct wire){.connection = connection, .alarms = {-1, -1}, .owner = getpid()};
+    *wire = (struct wire){.connection = connection, .alarms = {-1, -1}, .poll = {.limit = POLL_NS}, .owner = getpid()};
     wire->woken = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (wire->woken < 0 || qb_ipcc_fd_get(connection, &wire->descriptor) < 0) {
         wire_close(wire);
@@ -180,13 +184,26 @@ SaAisErrorT wire_send(struct wire *wire, const struct iovec *parts, size_t count
     return sent == -EMSGSIZE ? SA_AIS_ERR_TOO_BIG : SA_AIS_ERR_LIBRARY;
 }
 
-/* Polls until the deadline. This is the only cancellation point, because cancellation inside libqb would lose a message. */
-static int wait_ready(struct pollfd *ready, nfds_t count, int64_t deadline) {
+static int sleep_until_ready(struct pollfd *ready, nfds_t count, int64_t deadline) {
     if (deadline == WIRE_NEVER) return poll(ready, count, -1);
     int64_t left = deadline - wire_now(WIRE_MONOTONIC);
     if (left <= 0) return poll(ready, count, 0);
     struct timespec limit = {left / 1000000000, left % 1000000000};
     return ppoll(ready, count, &limit, NULL);
+}
+
+/* Polls until the deadline. This is the only cancellation point, because cancellation inside libqb would lose a message. */
+static int wait_ready(struct wire *wire, struct pollfd *ready, nfds_t count, int64_t deadline) {
+    int found = 0;
+    uint64_t now = (uint64_t)wire_now(WIRE_MONOTONIC);
+    for (uint64_t until = adaptive_poll_begin(&wire->poll, now); found == 0 && now < until; now = (uint64_t)wire_now(WIRE_MONOTONIC))
+        found = poll(ready, count, 0);
+    if (found == 0) {
+        adaptive_poll_missed(&wire->poll);
+        found = sleep_until_ready(ready, count, deadline);
+    }
+    if (found > 0) adaptive_poll_came(&wire->poll, (uint64_t)wire_now(WIRE_MONOTONIC));
+    return found;
 }
 
 /* Returns the length of a pending event, 0 if there is none, or -1 if the connection is lost. */
@@ -201,7 +218,7 @@ static ssize_t receive(struct wire *wire, void *event, size_t size, int64_t dead
     struct pollfd ready[] = {{.fd = wire->descriptor, .events = POLLIN}, {.fd = wire->woken, .events = POLLIN}};
     for (;;) {
         pthread_setcancelstate(cancel_state, NULL);
-        int count = wait_ready(ready, 2, deadline);
+        int count = wait_ready(wire, ready, 2, deadline);
         pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, NULL);
         if (count < 0 && errno != EINTR) return -1;
         if (count < 0) continue;
