@@ -1,7 +1,6 @@
 import type protobuf from 'protobufjs';
 import { USER_SERVICE_IDS_TEXT, isThirdPartyId } from '../base/service-table.js';
-import { DESCRIBE } from '../client/protocol/rpc.js';
-import { FIRST_PART_ID } from '../client/protocol/sessions.js';
+import { DESCRIBE, FIRST_PART_ID } from '../client/protocol/rpc.js';
 import { ProtoError, snakeCase, type ProtoSource } from './proto-source.js';
 
 /** By the name of the option in chorale.proto: the function of the SDK that declares such an operation. */

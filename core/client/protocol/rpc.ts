@@ -42,3 +42,9 @@ export type Schema = object;
 
 /** Returns the schema of a generated service, for `chorale service call`. The numbers of rpcs are lower. */
 export const DESCRIBE = local(1023, Nothing, jsonCodec<Schema>());
+
+/**
+ * In a service with sessions, lower ids of operations and notices belong to the session protocol. `chorale proto` needs this number
+ * before the build has generated that protocol's codecs.
+ */
+export const FIRST_PART_ID = 8;

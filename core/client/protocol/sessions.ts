@@ -22,9 +22,6 @@ export const SESSIONS = Symbol.for('chorale.sessions');
 /** A satellite's socket for all defined services of its parent. The first request is the name of one. No plugin can have this name. */
 export const SERVICE_BY_NAME = '_defined';
 
-/** Lower ids of operations and notices belong to the session protocol. */
-export const FIRST_PART_ID = 8;
-
 /** An operation that is logged and then applied by every node. It takes effect once, however often the client sends it. */
 export function change<Q, R>(id: number, request: Codec<Q>, reply: Codec<R>): SessionOperation<Q, R, 'change'> {
   return { id, kind: 'change', request, reply };

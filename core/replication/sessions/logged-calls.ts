@@ -1,6 +1,7 @@
 import { rethrowViolation } from '../../base/invariant.js';
 import { recordedOperation } from '../../migrations/log-rules/recorded-texts.js';
-import { ClusterError, FIRST_PART_ID } from '../../client/protocol/sessions.js';
+import { FIRST_PART_ID } from '../../client/protocol/rpc.js';
+import { ClusterError } from '../../client/protocol/sessions.js';
 import type { Call } from '../../client/protocol/sessions.proto.js';
 import { CallFailure } from '../durable/call-failure.js';
 import type { DurableMode } from '../durable/mode.js';
