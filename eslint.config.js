@@ -216,6 +216,14 @@ const noLostOutput = {
   }),
 };
 
+/** fast-check reports a counterexample through its promise, so a test that drops that promise cannot fail. */
+const noDroppedProperty = {
+  create: (context) => ({
+    'ExpressionStatement > CallExpression[callee.object.name="fc"][callee.property.name="assert"]': (node) =>
+      context.report({ node, message: 'Await fc.assert.' }),
+  }),
+};
+
 /** The files that may call `context.capability` or make a token from a name, because they implement the tokens. */
 const mayLookUpByName = ['core/host/contract/capabilities.ts', 'core/host/loading/plugin-{instance,module}.ts'];
 
@@ -239,6 +247,7 @@ const noLookupByName = {
 
 const chorale = {
   rules: {
+    'no-dropped-property': noDroppedProperty,
     'no-lookup-by-name': noLookupByName,
     'no-plugin-names': noPluginNames,
     'no-lost-output': noLostOutput,
@@ -301,6 +310,7 @@ export default tseslint.config(
     rules: { 'chorale/no-plugin-names': 'error' },
   },
   { files: ['{core,plugins}/**/*.ts'], ignores: mayLookUpByName, rules: { 'chorale/no-lookup-by-name': 'error' } },
+  { files: ['**/*.ts'], rules: { 'chorale/no-dropped-property': 'error' } },
   { ignores: mayExitAtOnce, rules: { 'chorale/no-lost-output': 'error' } },
   {
     files: ['spec-tests/**'],

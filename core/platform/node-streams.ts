@@ -41,7 +41,7 @@ class TcpStream implements Stream {
     public listener?: StreamListener,
   ) {
     let why = 'the other side closed the connection';
-    socket.on('data', (bytes) => this.openListener?.received(bytes));
+    socket.on('data', (bytes: Buffer) => this.openListener?.received(bytes));
     socket.on('drain', () => this.openListener?.drained?.());
     socket.on('error', (error) => (why = error.message));
     socket.on('close', () => this.openListener?.ended(why));

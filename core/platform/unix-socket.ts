@@ -40,7 +40,7 @@ export function withReader(accepted: Socket, onread: OnReadOpts): Socket {
   const { _handle: handle } = accepted as WithHandle;
   (accepted as WithHandle)._handle = null;
   accepted.destroy();
-  return new Socket({ handle, onread, allowHalfOpen: true } as SocketConstructorOpts);
+  return new Socket({ handle, onread, allowHalfOpen: true } as unknown as SocketConstructorOpts);
 }
 
 let scratch: Uint8Array | undefined;

@@ -1,5 +1,5 @@
 import { relative } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LONG, RUN_SEED, SLICE } from './effort.js';
 import { measureFile } from './file-times.js';
 

@@ -19,7 +19,7 @@ export function openFifo(path: string, port: EventPort<SocketEvent>, closed: () 
     const fd = openSync(path, constants.O_RDWR | constants.O_NONBLOCK | constants.O_NOFOLLOW);
     inode = fstatSync(fd).ino;
     stream = new Socket({ fd, readable: true, writable: false });
-    stream.on('data', (bytes) => port.emit({ kind: 'received', connection: 0, bytes: new Uint8Array(bytes) }));
+    stream.on('data', (bytes: Buffer) => port.emit({ kind: 'received', connection: 0, bytes: new Uint8Array(bytes) }));
     stream.on('error', ({ message }) => port.emit({ kind: 'failed', why: message }));
     process.nextTick(() => port.emit({ kind: 'listening' }));
   } catch (error) {

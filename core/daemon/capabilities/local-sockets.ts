@@ -102,7 +102,9 @@ class LocalSocket implements ListeningSocket {
     this.connections.set(connection, socket);
     const uid = this.options.identify === true ? userOf(socket) : undefined;
     this.port.emit({ kind: 'connected', connection, ...(uid !== undefined && { uid }) });
-    socket.on('data', (bytes) => this.port.emit({ kind: 'received', connection, bytes: new Uint8Array(bytes) }));
+    socket.on('data', (bytes: Buffer) =>
+      this.port.emit({ kind: 'received', connection, bytes: new Uint8Array(bytes) }),
+    );
     socket.on('error', () => socket.destroy());
     socket.on('close', () => {
       this.connections.delete(connection);

@@ -79,7 +79,7 @@ function sendToParent(message: StartMessage): Promise<void> {
       return;
     }
     process.send!(message, () => {
-      if (process.connected) process.disconnect();
+      if (process.connected) process.disconnect!();
       resolve();
     });
   });

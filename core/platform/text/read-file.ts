@@ -1,4 +1,4 @@
-import { closeSync, createReadStream, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, createReadStream, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { getBOMEncoding } from '../../base/text-encoding.js';
 import { configBytes, isComment, linesOf } from './decode.js';
@@ -73,7 +73,7 @@ export function readFileUpTo(path: string, maxBytes: number): Uint8Array {
   }
 }
 
-function kindOf(found: Awaited<ReturnType<typeof stat>>): string {
+function kindOf(found: Stats): string {
   if (found.isDirectory()) return 'a directory';
   if (found.isFIFO()) return 'a pipe';
   return found.isSocket() ? 'a socket' : 'a device';

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { plainJson } from '../../../core/base/plain-json.js';
 import { printable, printableName } from '../../../core/base/printable.js';
 
@@ -24,13 +24,13 @@ describe('names and text for display', () => {
     expect(printableName(Buffer.from('Größe', 'latin1'))).to.equal('Gr\\xf6\\xdfe');
   });
 
-  it('can be turned back into the bytes of the name', () => {
+  it('can be turned back into the bytes of the name', async () => {
     const part = fc.oneof(
       fc.uint8Array({ maxLength: 4 }),
       fc.constantFrom('\\', 'x', '41', '\ufeff').map((text) => Buffer.from(text)),
       fc.string({ unit: 'binary', maxLength: 2 }).map((text) => Buffer.from(text)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part), (parts) => {
         const name = Buffer.concat(parts);
         const text = printableName(name);

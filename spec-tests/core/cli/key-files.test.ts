@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { entryJson, entryLine } from '../../../core/services/cmap/cli/entries.js';
 import { inputOf, plainInput } from '../../../core/services/cmap/cli/input.js';
 import { loadKeys, readKeyFile } from '../../../core/services/cmap/cli/load.js';
@@ -19,7 +19,7 @@ const failure = (act: () => unknown): string => {
 const read = (text: string) => readKeyFile('-', Readable.from([Buffer.from(text)]));
 
 describe('cli: values of cmap keys', () => {
-  it('take every number that their type has, and none beyond', () => {
+  it('take every number that their type has, and none beyond', async () => {
     for (const bits of [8, 16, 32, 64]) {
       for (const [type, least, most] of [
         [`u${bits}`, 0n, 2n ** BigInt(bits) - 1n],
@@ -28,7 +28,7 @@ describe('cli: values of cmap keys', () => {
         const property = fc.property(fc.bigInt(least, most), (number) => {
           expect(BigInt(plainInput(type, `${number}`).value as number)).to.equal(number);
         });
-        fc.assert(property, { examples: [[least], [most]] });
+        await fc.assert(property, { examples: [[least], [most]] });
         expect(failure(() => plainInput(type, `${most + 1n}`))).to.contain(`from ${least} to ${most}`);
         expect(failure(() => plainInput(type, `${least - 1n}`))).to.contain(`from ${least} to ${most}`);
       }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OrderCheck, type Delivery } from '../../../core/cli/demo/order-check.js';
 import { RUN_SEED } from '../../support/effort.js';
 
@@ -17,9 +17,9 @@ function together(...nodes: number[]): OrderCheck {
 }
 
 describe('cli: the check of the order', () => {
-  it('finds equal orders equal, however far one node is ahead', () => {
+  it('finds equal orders equal, however far one node is ahead', async () => {
     const seed = RUN_SEED;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom(1, 2, 3), { maxLength: 60 }),
         fc.array(fc.constantFrom(1, 2, 3), { maxLength: 400 }),

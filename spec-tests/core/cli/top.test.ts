@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ratesBetween } from '../../../core/cli/commands/top/rates.js';
 import { topLine, topView, type TopModel } from '../../../core/cli/commands/top/top-view.js';
 import { ansiStyle, plainStyle } from '../../../core/client/command/style.js';
@@ -53,14 +53,14 @@ describe('cli: rates of chorale top', () => {
 });
 
 describe('cli: the picture of chorale top', () => {
-  it('fits every terminal, the keys on its last line', () => {
+  it('fits every terminal, the keys on its last line', async () => {
     const sizes = fc.tuple(fc.integer({ min: 20, max: 200 }), fc.integer({ min: 2, max: 60 }));
     const property = fc.property(sizes, fc.boolean(), ([width, height], help) => {
       const lines = topView(model({ help }), width, height, plainStyle);
       expect(lines.length).to.equal(height);
       expect(lines.at(-1)).to.match(/^ q quit/);
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it('has everything on 80 columns and 24 lines', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ansiStyle, plainStyle } from '../../../core/client/command/style.js';
 import { EventLog } from '../../../core/cli/demo/event-log.js';
 import { readLogLine, isClusterEvent } from '../../../core/cli/demo/log-line.js';
@@ -81,8 +81,8 @@ describe('cli: the live view', () => {
     expect(head(30)).to.contain('state').and.to.not.contain('token');
   });
 
-  it('fills the terminal exactly, whatever its size', () => {
-    fc.assert(
+  it('fills the terminal exactly, whatever its size', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 250 }),
         fc.integer({ min: 15, max: 90 }),

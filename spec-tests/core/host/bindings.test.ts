@@ -100,9 +100,9 @@ describe('node clock', () => {
 });
 
 describe('node entropy', () => {
-  it('stays below the limit and reaches all of a small range', () => {
+  it('stays below the limit and reaches all of a small range', async () => {
     const entropy = new NodeEntropy();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 32 }), (limit) => {
         const number = entropy.below(limit);
         return Number.isInteger(number) && number >= 0 && number < limit;

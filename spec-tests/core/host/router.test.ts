@@ -82,11 +82,11 @@ describe('router', () => {
     expect(lines[1]).to.contain('(and 99 more like it');
   });
 
-  it('lives through whatever comes', () => {
+  it('lives through whatever comes', async () => {
     const { totem } = setUp(() => {
       throw new MalformedMessage('no');
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), fc.boolean(), (bytes, littleEndian) => {
         totem.deliver(bytes, 1, littleEndian);
       }),

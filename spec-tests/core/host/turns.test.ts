@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Caller } from '../../../bench/turns/caller.js';
 import type { Clock } from '../../../core/base/clock.js';
 import { jsonInSteps } from '../../../core/base/json-in-steps.js';
@@ -95,23 +95,23 @@ describe('the turns of the event loop', () => {
     expect(order).to.deep.equal([1, 2, 3, 4, 0, 5]);
   });
 
-  it('sort as a single call does', () => {
+  it('sort as a single call does', async () => {
     const sorts = (length: number, factor: number): void => {
       const items = Array.from({ length }, (_, at) => at);
       const compare = (a: number, b: number): number => ((a * factor) % 997) - ((b * factor) % 997);
       expect(finishSteps(sortInSteps(items, compare)).join()).to.equal(items.toSorted(compare).join());
     };
-    fc.assert(fc.property(fc.nat(6000), fc.nat(996), sorts), { numRuns: 30 });
+    await fc.assert(fc.property(fc.nat(6000), fc.nat(996), sorts), { numRuns: 30 });
   });
 
-  it('write JSON as a single call does', () => {
+  it('write JSON as a single call does', async () => {
     const item = fc.anything({ withBigInt: true, withMap: true, withSet: true, withDate: true, maxKeys: 3 });
     const writes = (one: unknown, length: number): void => {
       const list = Array.from({ length }, (_, at) => (at % 500 === 0 ? one : at));
       const value = { one, list, byKey: { ...list } };
       expect(finishSteps(jsonInSteps(value, jsonReplacer))).to.equal(JSON.stringify(value, jsonReplacer));
     };
-    fc.assert(fc.property(item, fc.nat(2500), writes), { numRuns: 50 });
+    await fc.assert(fc.property(item, fc.nat(2500), writes), { numRuns: 50 });
   });
 
   it('let rings form beside a backlog, and synchronize after it', async () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   A_01_01,
   B_01_01,
@@ -79,8 +79,8 @@ describe('AIS versions', () => {
 });
 
 describe('AIS names and times', () => {
-  it('keeps every byte of a name in its key, and tells names apart by length and bytes', () => {
-    fc.assert(
+  it('keeps every byte of a name in its key, and tells names apart by length and bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 256 }), fc.uint8Array({ maxLength: 256 }), (a, b) => {
         expect([...keyBytes(nameKey(a))]).to.deep.equal([...a]);
         expect(nameKey(a) === nameKey(b)).to.equal(Buffer.from(a).equals(b));

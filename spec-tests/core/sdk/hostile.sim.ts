@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { requestMessage, type Operation } from 'chorale/sdk';
 import clm from '../../../plugins/clm/index.js';
 import lck from '../../../plugins/lck/index.js';
@@ -16,7 +16,10 @@ describe('hostile clients of services with replicated state', () => {
       const cluster = new MinimalCluster({ nodes: [1, 2], plugins: () => [plugin] });
       cluster.start();
       await cluster.formed(1, 2);
-      const bodies = fc.sample(fc.tuple(fc.nat(5), fc.uint8Array({ maxLength: 60 })), { numRuns: 1500, seed: 11 });
+      const bodies = await fc.sample(fc.tuple(fc.nat(5), fc.uint8Array({ maxLength: 60 })), {
+        numRuns: 1500,
+        seed: 11,
+      });
       for (const [index, [id, body]] of bodies.entries()) {
         const connection = cluster.node(1 + (index % 2)).connect(plugin.service.name);
         connection.onClose(() => undefined);
@@ -68,7 +71,7 @@ describe('hostile clients of services with replicated state', () => {
       return connection;
     };
     const connections = Array.from({ length: 6 }, (_, index) => connect(index));
-    for (const [index, request] of fc.sample(requests, { numRuns: 3000, seed: 5 }).entries()) {
+    for (const [index, request] of (await fc.sample(requests, { numRuns: 3000, seed: 5 })).entries()) {
       const which = index % connections.length;
       connections[which]!.send(request);
       if (index % 100 !== 99) continue;

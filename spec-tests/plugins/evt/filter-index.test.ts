@@ -17,7 +17,7 @@ function candidates(index: FilterIndex<Selection>, patterns: Uint8Array[]): Sele
 }
 
 describe('EVT: the index of filters', () => {
-  it('finds each subscription that matches, and none that was removed', () => {
+  it('finds each subscription that matches, and none that was removed', async () => {
     const property = fc.property(
       fc.array(selection, { size: 'medium' }),
       fc.array(pattern, { maxLength: 3 }),
@@ -31,7 +31,7 @@ describe('EVT: the index of filters', () => {
         expect(index.shapes.size).to.equal(0);
       },
     );
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 
   it('does not visit the subscriptions with other prefixes', () => {

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { goalOf, goalText, headlinesOf, isMet } from '../../../bench/compare/figures.js';
 import { SECTIONS } from '../../../bench/compare/plan.js';
 import { costsOf, rowsOf, spreadOf } from '../../../bench/compare/results.js';
 import { jobOf, jobsOf, measured } from './fixture.js';
 
 describe('the spread of runs', () => {
-  it('is the middle one between the least and the most, whatever the order', () => {
-    fc.assert(
+  it('is the middle one between the least and the most, whatever the order', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 1e6 }), { minLength: 1, maxLength: 9 }), (values) => {
         const spread = spreadOf(values)!;
         const below = values.filter((value) => value < spread.median).length;

@@ -27,21 +27,19 @@ function succeeds(daemon: Daemon, ...command: string[]): void {
  * which of the nodes is the local one.
  */
 function comparable(daemon: Daemon, text: string): string {
-  return (
-    text
-      .replace(/^Date: .*$/m, 'Date: now')
-      .replace(/10\.77\.0\.\d+/g, 'address')
-      .replace(/ \(local\)/g, '')
-      .replace(/^(Local node ID|Node ID:)\s+\d+/m, '$1 own')
-      .replace(/nodeid:\s+(\d+)/g, (_, id) => `nodeid: ${Number(id) === daemon.host ? 'own' : 'other'}`)
-      .replace(/^(\tstatus\t= )(.*)$/gm, (_, head: string, flags: string) => head + [...flags].sort().join(''))
-      // Corosync 3 has neither confdb nor the services of Chorale's own.
-      .replace(/^internal_configuration\.service\.(11|3[2-9]|[4-9]\d)\..*\n/gm, '')
-      .replace(/^(nodelist\.local_node_pos \(u32\)) = \d+/m, '$1 = own')
-      .split('\n')
-      .sort()
-      .join('\n')
-  );
+  return text
+    .replace(/^Date: .*$/m, 'Date: now')
+    .replace(/10\.77\.0\.\d+/g, 'address')
+    .replace(/ \(local\)/g, '')
+    .replace(/^(Local node ID|Node ID:)\s+\d+/m, '$1 own')
+    .replace(/nodeid:\s+(\d+)/g, (_, id) => `nodeid: ${Number(id) === daemon.host ? 'own' : 'other'}`)
+    .replace(/^(\tstatus\t= )(.*)$/gm, (_, head: string, flags: string) => head + [...flags].sort().join(''))
+    // Corosync 3 has neither confdb nor the services of Chorale's own.
+    .replace(/^internal_configuration\.service\.(11|3[2-9]|[4-9]\d)\..*\n/gm, '')
+    .replace(/^(nodelist\.local_node_pos \(u32\)) = \d+/m, '$1 = own')
+    .split('\n')
+    .sort()
+    .join('\n');
 }
 
 /** Debian's own tools on a Chorale node say what they say on a Corosync node of the same ring. */

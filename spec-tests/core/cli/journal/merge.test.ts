@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PlacedEntry } from '../../../../core/cli/journal/entry.js';
 import { merge, placed } from '../../../../core/cli/journal/merge.js';
 
@@ -43,7 +43,7 @@ const histories = fc.record({
 
 describe('logs of several nodes, merged', () => {
   it('contradict neither a node nor the ring, whatever the clocks say', async () => {
-    const property = fc.asyncProperty(histories, async ({ skews, steps }) => {
+    const property = fc.property(histories, async ({ skews, steps }) => {
       const logs: PlacedEntry[][] = [[], [], []];
       // Nodes that are not on the newest ring stay on theirs, as after a partition.
       const on = new Map<number, { ring: Ring; sequence: number }>();

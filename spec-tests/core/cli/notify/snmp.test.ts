@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { integer, oid, Tag } from '../../../../core/cli/notify/snmp/ber.js';
 import { parseManager } from '../../../../core/cli/notify/snmp/target.js';
 import { trapOf } from '../../../../core/cli/notify/snmp/trap.js';
@@ -20,7 +20,7 @@ describe('an SNMP trap', () => {
     expect(trapOf({ ...local, kind: 'connection', state: 'connected', program: 'x' }, '', 1)).to.equal(undefined);
   });
 
-  it('has whole numbers in as few bytes as BER allows', () => {
+  it('has whole numbers in as few bytes as BER allows', async () => {
     const property = fc.property(fc.integer({ min: -(2 ** 31), max: 2 ** 32 - 1 }), (number) => {
       const bytes = integer(number);
       expect(bytes[0]).to.equal(Tag.INTEGER);
@@ -29,7 +29,7 @@ describe('an SNMP trap', () => {
       // The first nine bits are not all the same.
       if (bytes.length > 3) expect([0, 0x1ff]).to.not.include((bytes[2]! << 1) | (bytes[3]! >> 7));
     });
-    fc.assert(property);
+    await fc.assert(property);
     expect(oid('1.3.6.1.4.1.35488').toString('hex')).to.equal('06082b06010401829520');
   });
 

@@ -2,7 +2,7 @@ import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CLUSTER_DOCUMENT_KEY } from '../../../../core/base/cluster-document.js';
 import type { DocumentNode } from '../../../../core/daemon/config/cluster-conf/document.js';
 import { effectiveSettings } from '../../../../core/daemon/config/effective.js';
@@ -493,7 +493,7 @@ describe('a damaged cluster.conf', () => {
 
   it(`ends in a model or a ConfigError with a place (seed ${seed})`, async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(cut, { minLength: 1, maxLength: 3 }), async (cuts) => {
+      fc.property(fc.array(cut, { minLength: 1, maxLength: 3 }), async (cuts) => {
         const text = cuts.reduce(
           (all, { at, length, piece }) => all.slice(0, at) + piece + all.slice(at + length),
           good,

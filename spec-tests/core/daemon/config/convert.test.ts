@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseClusterXml } from '../../../../core/daemon/config/cluster-conf/xml.js';
 import { clusterOf } from '../../../../core/daemon/config/convert/cluster-conf.js';
 import { corosyncConfText } from '../../../../core/daemon/config/convert/corosync-conf.js';
@@ -81,7 +81,7 @@ describe('converting configurations', () => {
 
   it(`gives files that mean the same, there and back (seed ${seed})`, async () => {
     await fc.assert(
-      fc.asyncProperty(cluster, async (text) => {
+      fc.property(cluster, async (text) => {
         const expected = settings((await loadCluster(text)).config);
         const corosyncConf = await toCorosync(text);
         expect(settings((await load(corosyncConf)).config)).to.deep.equal(expected);

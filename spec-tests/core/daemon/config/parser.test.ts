@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ConfigError, Report } from '../../../../core/daemon/config/errors.js';
 import { parseCorosyncConf } from '../../../../core/daemon/config/parser.js';
 import { collect } from '../../../../core/daemon/config/collect.js';
@@ -164,7 +164,7 @@ describe('any text', () => {
 
   it(`ends in a model or a ConfigError (seed ${seed})`, async () => {
     await fc.assert(
-      fc.asyncProperty(text, async (input) => {
+      fc.property(text, async (input) => {
         const report = new Report();
         try {
           const collected = collect(parseCorosyncConf(input, 'f', report), report);
@@ -179,8 +179,8 @@ describe('any text', () => {
     );
   });
 
-  it(`keeps the number of every line (seed ${seed})`, () => {
-    fc.assert(
+  it(`keeps the number of every line (seed ${seed})`, async () => {
+    await fc.assert(
       fc.property(fc.array(line, { maxLength: 30 }), (lines) => {
         const report = new Report();
         const input = lines.join('\n');

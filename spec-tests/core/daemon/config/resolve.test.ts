@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   canonicalAddress,
   ipv4Number,
@@ -287,8 +287,8 @@ describe('the interface', () => {
 });
 
 describe('numeric addresses', () => {
-  it('of clusters fall into 239.192.0.0/16 and ff15::/16 whatever the name', () => {
-    fc.assert(
+  it('of clusters fall into 239.192.0.0/16 and ff15::/16 whatever the name', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), fc.integer({ min: 0, max: 7 }), (name, link) => {
         const four = multicastAddressFor(name, link, 4);
         expect(four).to.match(/^239\.192\.\d+\.\d+$/);

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Machine } from '../../../../core/base/machine.js';
 import type { Store } from '../../../../core/base/store.js';
 import { ConfigText } from '../../../../core/daemon/config/config-text.js';
@@ -71,9 +71,9 @@ describe('the readers of corosync.conf', () => {
   const recordingOf = (bytes: Buffer | string): string => filesOf(bytes, true).read(join(directory, 'corosync.conf'))!;
   const sentByAmf = (files: StoredFiles): string => withoutOtherSections(readInitial(files, {})!.text);
 
-  const forEachSpelling = (check: (bytes: Buffer) => unknown, items = FILE): Promise<void> =>
-    fc.assert(
-      fc.asyncProperty(spellingsOf(items), async (bytes) => void (await check(bytes))),
+  const forEachSpelling = async (check: (bytes: Buffer) => unknown, items = FILE): Promise<void> =>
+    await fc.assert(
+      fc.property(spellingsOf(items), async (bytes) => void (await check(bytes))),
       { seed: RUN_SEED, numRuns: 20, endOnFailure: true },
     );
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** A key with its value, or a section with its items. */
 export type Item = readonly [name: string, content: string | readonly Item[]];

@@ -51,8 +51,10 @@ describe('codecs for C from .proto files', function () {
     return written;
   }
 
-  it('read what TypeScript wrote, and write the same', () => {
-    const messages = fc.sample(anything, 1000).map((message) => Uint8Array.from(Everything.encode(message)));
+  it('read what TypeScript wrote, and write the same', async () => {
+    const messages = (await fc.sample(anything, { numRuns: 1000 })).map((message) =>
+      Uint8Array.from(Everything.encode(message)),
+    );
     expect(rewritten(messages)).to.deep.equal(messages);
   });
 
@@ -69,12 +71,12 @@ describe('codecs for C from .proto files', function () {
     expect(rewritten([mixed])).to.deep.equal([Uint8Array.of(0x9a, 1, 2, 2, 4)]);
   });
 
-  it('refuse what is cut off or no message at all, and read no byte outside', () => {
-    const cut = fc.sample(fc.tuple(anything, fc.nat()), 500).map(([message, at]) => {
+  it('refuse what is cut off or no message at all, and read no byte outside', async () => {
+    const cut = (await fc.sample(fc.tuple(anything, fc.nat()), { numRuns: 500 })).map(([message, at]) => {
       const whole = Everything.encode(message);
       return Uint8Array.from(whole.subarray(0, at % (whole.length + 1)));
     });
-    const random = fc.sample(fc.uint8Array({ maxLength: 100 }), 1000);
+    const random = await fc.sample(fc.uint8Array({ maxLength: 100 }), { numRuns: 1000 });
     expect(rewritten([...cut, ...random])).to.have.length(1500);
     // Bytes that say they are longer than the message.
     expect(rewritten([Uint8Array.of(0x72, 5, 0x41)])).to.deep.equal([undefined]);

@@ -56,16 +56,16 @@ describe('codecs from .proto files', () => {
 
   describe('against protobufjs itself', () => {
     const reference = protobuf.parse(readFileSync(FIXTURE, 'utf8')).root.lookupType('Everything');
-    it('reads what it wrote', () => {
-      fc.assert(
+    it('reads what it wrote', async () => {
+      await fc.assert(
         fc.property(anything, (message) => {
           expect(Everything.decode(Everything.encode(message))).to.deep.equal(message);
         }),
       );
     });
 
-    it('writes what protobufjs reads, and reads what protobufjs writes', () => {
-      fc.assert(
+    it('writes what protobufjs reads, and reads what protobufjs writes', async () => {
+      await fc.assert(
         fc.property(anything, (message) => {
           const { aFixed64, aSfixed64 } = message;
           const longs = { aFixed64: longOf(aFixed64, true), aSfixed64: longOf(aSfixed64, false) };
@@ -106,8 +106,8 @@ describe('codecs from .proto files', () => {
       expect(Everything.view(Buffer.from(encoded.buffer, 0, 0)).aBytes).not.to.be.instanceOf(Buffer);
     });
 
-    it('makes the same message in pieces, and does not copy the bytes at its end', () => {
-      fc.assert(
+    it('makes the same message in pieces, and does not copy the bytes at its end', async () => {
+      await fc.assert(
         fc.property(uint32, bytes, (kind, data) => {
           const parts = Load.parts({ kind, data });
           expect(parts[1]).to.equal(data);
@@ -116,7 +116,7 @@ describe('codecs from .proto files', () => {
       );
     });
 
-    it('refuses random and cut off bytes as malformed, and nothing else', () => {
+    it('refuses random and cut off bytes as malformed, and nothing else', async () => {
       const attempt = (message: Uint8Array): void => {
         try {
           Everything.decode(message);
@@ -124,8 +124,8 @@ describe('codecs from .proto files', () => {
           expect((error as Error).name).to.equal('MalformedMessage');
         }
       };
-      fc.assert(fc.property(fc.uint8Array({ maxLength: 100 }), attempt), { numRuns: 3000 });
-      fc.assert(
+      await fc.assert(fc.property(fc.uint8Array({ maxLength: 100 }), attempt), { numRuns: 3000 });
+      await fc.assert(
         fc.property(anything, fc.nat(), (message, cut) => {
           const whole = Everything.encode(message);
           attempt(whole.subarray(0, cut % (whole.length + 1)));

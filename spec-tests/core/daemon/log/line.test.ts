@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatLine, formatTime, type LogLine } from '../../../../core/base/log-line.js';
 import { LogTarget } from '../../../../core/daemon/log/log-target.js';
 import { IDENTITY, MemorySink } from './sinks.js';
@@ -47,7 +47,7 @@ describe('a line of the log', () => {
 describe('the queue of a target', () => {
   it('keeps 8192 lines in order and counts the others as lost, whatever went through it before', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(200), fc.nat(7), async (before, surplus) => {
+      fc.property(fc.nat(200), fc.nat(7), async (before, surplus) => {
         const sink = new MemorySink();
         const target = new LogTarget(
           sink,

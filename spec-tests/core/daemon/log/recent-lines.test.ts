@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RecentLines } from '../../../../core/daemon/log/recent-lines.js';
 import type { LogLine } from '../../../../core/base/log-line.js';
 import { createLogging } from '../../../../core/daemon/log/logging.js';
@@ -11,7 +11,7 @@ const texts = (recent: RecentLines, after = 0, most?: number): string[] =>
   recent.after(after, most).map(({ text }) => text);
 
 describe('log: the last lines', () => {
-  it('are kept in order, numbered from 1, the oldest dropped first', () => {
+  it('are kept in order, numbered from 1, the oldest dropped first', async () => {
     const property = fc.property(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 0, max: 40 }), (limit, count) => {
       const recent = new RecentLines(limit);
       for (let i = 1; i <= count; i++) recent.push(line(`${i}`));
@@ -23,7 +23,7 @@ describe('log: the last lines', () => {
       });
       expect(recent.newest).to.equal(count);
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it('are read in pages', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BadRecord, RecordCursor } from '../../../../core/daemon/recorder/record-cursor.js';
 
 /** A number as recordings have it: seven bits a byte, low ones first. */
@@ -14,7 +14,7 @@ function cursorOver(bytes: readonly number[], cuts: readonly number[]): RecordCu
 }
 
 describe('a cursor over a recording', () => {
-  it('reads the same records however the file is cut into pieces, and can go back over a tag and its number', () => {
+  it('reads the same records however the file is cut into pieces, and can go back over a tag and its number', async () => {
     const records = fc.array(
       fc.record({ tag: fc.nat(255), number: fc.maxSafeNat(), field: fc.uint8Array({ maxLength: 100 }) }),
       { maxLength: 20 },
@@ -43,7 +43,7 @@ describe('a cursor over a recording', () => {
       // Who holds a request holds its bytes: what is read later does not change them.
       for (const [read, written] of kept) expect([...read]).to.deep.equal([...written]);
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it('says where the bytes end in the middle of a record', () => {

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Job } from '../../../../core/features/coordination/defined/jobs.proto.js';
 import { KeyCopy, appendPages, withPages } from '../../../../core/features/coordination/defined/key-copy.js';
 import { Entry } from '../../../../core/features/coordination/engine/map/entry.js';
@@ -43,7 +43,7 @@ function expectTable(table: PagedTable, model: Entry[], prefix: string): void {
 }
 
 describe('the store of keys', () => {
-  it("keeps a table, its clone, its snapshot and a thread's copy apart", () => {
+  it("keeps a table, its clone, its snapshot and a thread's copy apart", async () => {
     const property = fc.property(entries, entries, entries, text(0), (first, second, third, prefix) => {
       const table = write(new PagedTable(PAGE_BYTES), first);
       const [clone, snapshot, copy] = [table.clone(), table.snapshot(), new KeyCopy(table)];
@@ -56,7 +56,7 @@ describe('the store of keys', () => {
       deepStrictEqual(Buffer.concat(records), Buffer.concat(expected));
       expectTable(write(table, third), modelOf(first, second, third), prefix);
     });
-    fc.assert(property, { numRuns: 50 });
+    await fc.assert(property, { numRuns: 50 });
   });
 
   it('replaces a value of the same length, but not in a clone', () => {
@@ -71,7 +71,7 @@ describe('the store of keys', () => {
     expectTable(clone, first, '');
   });
 
-  it('counts the keys of several layers, also between writes', () => {
+  it('counts the keys of several layers, also between writes', async () => {
     const property = fc.property(entries, entries, entries, text(0), (first, second, third, prefix) => {
       let layer: Layer = new BaseLayer();
       for (const writes of [first, second, third]) {
@@ -87,7 +87,7 @@ describe('the store of keys', () => {
         model.filter(({ key }) => key.startsWith(prefix)).length,
       ]);
     });
-    fc.assert(property, { numRuns: 30 });
+    await fc.assert(property, { numRuns: 30 });
   });
 
   for (const length of [100, 2600, 9000, 40_000]) {

@@ -1,16 +1,16 @@
 import { runInNewContext } from 'node:vm';
 import { connect, type ClusterError } from 'chorale';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeValue, encodeValue } from '../../../../core/features/coordination/protocol/values.js';
 
 const again = (value: unknown): unknown => decodeValue(encodeValue(value));
 
 describe('values', () => {
-  it('come back as they were', () => {
+  it('come back as they were', async () => {
     const values = ['', '\ufeffa', 'a\0\ud800', '"1"', 1, null, false, [], { a: [{ b: 'ü' }] }, new Uint8Array(0)];
     for (const value of values) expect(again(value)).to.deep.equal(value);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.json(), (text) => JSON.stringify(again(JSON.parse(text))) === JSON.stringify(JSON.parse(text))),
     );
     expect(again({ a: undefined, b: runInNewContext('({ c: [1] })') as unknown })).to.deep.equal({ b: { c: [1] } });

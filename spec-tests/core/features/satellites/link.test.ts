@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { satelliteKey, masterKey } from '../../../../core/base/satellite-keys.js';
 import { sodiumCipher as cipher } from '../../../../core/platform/sodium-cipher.js';
 import { ByteQueue } from '../../../../core/features/satellites/link/byte-queue.js';
@@ -71,9 +71,9 @@ describe('the link of a satellite: keys and greeting', () => {
     expect(takeWelcome(cipher, key, own, queueOf(bytes))).to.equal('forged');
   });
 
-  it('takes no greeting of which a bit has changed', () => {
+  it('takes no greeting of which a bit has changed', async () => {
     const greeting = encryptHello(cipher, key, own, 1001, hello);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(greeting.length - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
         const changed = Uint8Array.from(greeting);
         changed[at]! ^= mask;

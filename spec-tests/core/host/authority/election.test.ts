@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   TieRule,
   TieVote,
@@ -31,7 +31,7 @@ function report(node: number, fields: Partial<Report>): Report {
 }
 
 describe('an election', () => {
-  it('lets exactly one side of any split succeed the voters, and that side blocks the other', () => {
+  it('lets exactly one side of any split succeed the voters, and that side blocks the other', async () => {
     const nodes = fc.array(fc.tuple(fc.integer({ min: 1, max: 3 }), fc.boolean()), { minLength: 1, maxLength: 6 });
     const property = fc.property(nodes, (drawn) => {
       const votes = new Map(drawn.map(([weight], at) => [at + 1, weight]));
@@ -44,7 +44,7 @@ describe('an election', () => {
       expect(succeeds).to.have.members([true, false]);
       expect(sides.map((side) => blocksOthers(voters, (id) => side.includes(id)))).to.deep.equal(succeeds);
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 
   it("prefers a two_node survivor's log only if the other does not extend it", () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { times } from '../../../support/effort.js';
 import { body, expectAgreement, indexOf } from '../../totem/pg/nodes.js';
 import { syncRings, type SyncNode, type SyncRings } from './nodes.js';
@@ -122,8 +122,8 @@ class Run {
 }
 
 describe('packing and synchronization through membership changes', () => {
-  it('delivers each message once, in one order, to all who go on together, and completes every round', () => {
-    fc.assert(
+  it('delivers each message once, in one order, to all who go on together, and completes every round', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 5, maxLength: 150 }), (steps) => {
         const run = new Run(steps);
         const { nodes } = run.world;

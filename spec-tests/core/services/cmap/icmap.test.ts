@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concat } from '../../../../core/base/bytes.js';
 import { CsErrorCode } from '../../../../core/base/errors.js';
 import { silentLogger } from '../../../../core/base/logger.js';
@@ -105,9 +105,9 @@ describe('cmap: the map of typed keys', () => {
     });
   }
 
-  it('reads keys in byte order, also while they come and go', () => {
+  it('reads keys in byte order, also while they come and go', async () => {
     const keyArbitrary = fc.stringMatching(/^[a-c.]{3,6}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(keyArbitrary),
         fc.uniqueArray(keyArbitrary),

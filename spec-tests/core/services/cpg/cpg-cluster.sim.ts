@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CsError, CsErrorCode } from '../../../../core/base/errors.js';
 import { silentLogger } from '../../../../core/base/logger.js';
 import { MessageView } from '../../../../core/base/message-view.js';
@@ -220,9 +220,9 @@ function eventsOf(client: FakeClient): CpgEvent[] {
 }
 
 describe('CPG on several nodes', () => {
-  it('has the same members at the same place of the order on every node, whatever happens', () => {
+  it('has the same members at the same place of the order on every node, whatever happens', async () => {
     let compared = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const world = new World(seededRandom(seed));
         for (let i = 0; i < 60; i++) world.act();
@@ -241,8 +241,8 @@ describe('CPG on several nodes', () => {
     expect(compared).to.be.greaterThan(0);
   });
 
-  it('tells each member what its list says: joined and left make one membership from the one before', () => {
-    fc.assert(
+  it('tells each member what its list says: joined and left make one membership from the one before', async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const world = new World(seededRandom(seed));
         for (let i = 0; i < 60; i++) world.act();
@@ -269,9 +269,9 @@ describe('CPG on several nodes', () => {
     );
   });
 
-  it('delivers each message of a member once to itself, in the order it was sent', () => {
+  it('delivers each message of a member once to itself, in the order it was sent', async () => {
     let messages = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const world = new World(seededRandom(seed));
         for (let i = 0; i < 60; i++) world.act();
@@ -295,9 +295,9 @@ describe('CPG on several nodes', () => {
     expect(messages).to.be.greaterThan(0);
   });
 
-  it('does the same where clients send lists, and nodes without them, as Corosync, come and go', () => {
+  it('does the same where clients send lists, and nodes without them, as Corosync, come and go', async () => {
     let messages = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const world = new World(seededRandom(seed), true);
         for (let i = 0; i < 120; i++) world.act();
@@ -326,9 +326,9 @@ describe('CPG on several nodes', () => {
     expect(messages).to.be.greaterThan(0);
   });
 
-  it('delivers what was queued as lists to a member on a node without them that joins the ring', () => {
+  it('delivers what was queued as lists to a member on a node without them that joins the ring', async () => {
     let listed = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const random = seededRandom(seed);
         const world = new World(random);
@@ -373,9 +373,9 @@ describe('CPG on several nodes', () => {
     expect(listed).to.be.greaterThan(0);
   });
 
-  it('delivers the same messages and changes in the same order to members that were there all along', () => {
+  it('delivers the same messages and changes in the same order to members that were there all along', async () => {
     let compared = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const random = seededRandom(seed);
         const world = new World(random);

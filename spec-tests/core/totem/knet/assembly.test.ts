@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Assembly } from '../../../../core/totem/knet/assembly.js';
 import { DuplicateWindow } from '../../../../core/totem/knet/duplicates.js';
 import { KnetPacket } from '../../../../core/totem/knet/packet.js';
@@ -32,12 +32,12 @@ const cut = (message: Uint8Array, piece: number): Uint8Array[] =>
   Array.from({ length: Math.ceil(message.length / piece) }, (_, i) => message.subarray(i * piece, (i + 1) * piece));
 
 describe('knet: messages in pieces', () => {
-  it('are whole again in any order, with copies of pieces, and leave no frame behind', () => {
-    fc.assert(
+  it('are whole again in any order, with copies of pieces, and leave no frame behind', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 2000, maxLength: 60_000, size: 'max' }),
         fc.integer({ min: 400, max: 1446 }),
-        fc.infiniteStream(fc.nat()),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
         (message, piece, order) => {
           const { assembly, take, frames } = receiver();
           const pieces = cut(message, piece).map((bytes, i) => ({
@@ -70,8 +70,8 @@ describe('knet: messages in pieces', () => {
     }
   });
 
-  it('of sizes and numbers that cannot be cost a bounded amount of memory and give nothing', () => {
-    fc.assert(
+  it('of sizes and numbers that cannot be cost a bounded amount of memory and give nothing', async () => {
+    await fc.assert(
       fc.property(
         fc.array(
           fc.tuple(fc.nat(40), fc.integer({ min: 2, max: 254 }), fc.nat(253), fc.integer({ min: 0, max: SLOT })),

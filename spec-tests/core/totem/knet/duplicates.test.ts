@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DuplicateWindow } from '../../../../core/totem/knet/duplicates.js';
 import { PING_BYTES, writePing } from '../../../../core/totem/knet/packet.js';
 import { bringUp, listener, packetOf } from './listener.js';
@@ -13,8 +13,8 @@ function pingOf(seq: number): Uint8Array {
 const after = (seq: number): number => (seq === 65_535 ? 1 : seq + 1);
 
 describe('knet: copies of messages', () => {
-  it('each message is new once, with copies that are late on another link, at every border of the numbers', () => {
-    fc.assert(
+  it('each message is new once, with copies that are late on another link, at every border of the numbers', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(1, 4090, 8185, 65_000, 65_530),
         fc.integer({ min: 0, max: 4000 }),

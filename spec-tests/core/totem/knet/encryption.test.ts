@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { on, once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TRANSMIT_FIELDS, loadNative, type NativeCryptor } from '../../../../core/platform/native.js';
 import { CAPTURES, readCapture } from '../../../support/pcap.js';
 import { openedCapture } from './opened.js';
@@ -44,10 +44,10 @@ describe('knet: encryption in the addon', () => {
 
   for (const cipher of CIPHERS) {
     for (const hash of HASHES) {
-      it(`${cipher} with ${hash}: opens what it sealed, and nothing that was changed since`, () => {
+      it(`${cipher} with ${hash}: opens what it sealed, and nothing that was changed since`, async () => {
         const cryptor = cryptorOf(cipher, hash, new Uint8Array(128).fill(7));
         const other = cryptorOf(cipher, hash, new Uint8Array(128).fill(8));
-        fc.assert(
+        await fc.assert(
           fc.property(fc.uint8Array({ minLength: 1, maxLength: 2000 }), fc.nat(), fc.nat(7), (packet, at, bit) => {
             const sealed = cryptor.encrypt(packet);
             expect(new Uint8Array(cryptor.decrypt(sealed)!)).to.deep.equal(packet);
@@ -77,10 +77,10 @@ describe('knet: encryption in the addon', () => {
       // One long packet among short ones is encrypted on its own, and packets of similar lengths are interleaved.
       const batches = [[1], [16], [1400, 15, 32], new Array<number>(50).fill(1400)];
       batches.push(
-        ...fc.sample(fc.array(fc.integer({ min: 1, max: 1400 }), { maxLength: 60, size: 'max' }), {
+        ...(await fc.sample(fc.array(fc.integer({ min: 1, max: 1400 }), { maxLength: 60, size: 'max' }), {
           numRuns: 20,
           seed: 41,
-        }),
+        })),
       );
       try {
         endpoints.bind({ address: '127.0.0.1', port: 0, role: 'send' });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HOSTS, SLOTS, bringUp, listener } from './listener.js';
 
 const packet = fc
@@ -18,10 +18,10 @@ const packet = fc
   });
 
 describe('knet: packets that no correct host sends', () => {
-  it('cost a bounded amount of memory, give nothing, and leave the node hearing others', () => {
+  it('cost a bounded amount of memory, give nothing, and leave the node hearing others', async () => {
     const { node, frames, clock, take } = listener();
     for (let host = 2; host <= HOSTS + 1; host++) bringUp(take, host);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(packet, { maxLength: 100 }), (packets) => {
         for (const { bytes, source } of packets) take(bytes, source);
         clock.advance(1);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   DATA_HEADER_BYTES,
   KnetPacket,
@@ -63,8 +63,8 @@ describe('knet: packets', () => {
     expect(sentAtOf(view, 5)).to.equal(1234.5);
   });
 
-  it('what no correct host sends is refused: links, channels and pieces that cannot be', () => {
-    fc.assert(
+  it('what no correct host sends is refused: links, channels and pieces that cannot be', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 0, maxLength: 40 }),
         fc.constantFrom(0, 0x81, 0x82, 0x83, 0x84, 0x85),

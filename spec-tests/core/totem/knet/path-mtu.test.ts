@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PathMtu } from '../../../../core/totem/knet/path-mtu.js';
 
 const LEAST = 576;
@@ -27,8 +27,8 @@ describe('knet: the longest packet that comes through', () => {
     expect(mtu.due(TICK, 1500, 50, 30_000)).to.deep.equal([]);
   });
 
-  it('is found to the byte, whatever it is, within three seconds', () => {
-    fc.assert(
+  it('is found to the byte, whatever it is, within three seconds', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: LEAST, max: 9000 }), fc.constantFrom(1500, 9000, 65_535), (most, own) => {
         expect(search(new PathMtu(LEAST), own, () => most, 3000).size).to.equal(Math.min(most, own));
       }),
@@ -36,11 +36,11 @@ describe('knet: the longest packet that comes through', () => {
     );
   });
 
-  it('is found where packets get lost as well', () => {
-    fc.assert(
+  it('is found where packets get lost as well', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: LEAST, max: 1500 }),
-        fc.infiniteStream(fc.integer({ min: 0, max: 9 })),
+        fc.iterator(fc.integer({ min: 0, max: 9 }), { minLength: Infinity }),
         (most, dice) => {
           const mtu = new PathMtu(LEAST);
           const found = search(

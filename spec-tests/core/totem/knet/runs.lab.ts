@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DATA_HEADER_BYTES } from '../../../../core/totem/knet/packet.js';
 import { FrameMemory, LARGE_FRAME_BYTES } from '../../../../core/totem/net/frame-memory.js';
 import { loadNative, TRANSMIT_FIELDS, type NativeUdpEndpoints } from '../../../../core/platform/native.js';
@@ -118,7 +118,7 @@ describe('knet: runs of fragments', () => {
       });
       const range = fc.record({ second: fc.boolean(), from: fc.nat(59), count: fc.integer({ min: 1, max: 60 }) });
       await fc.assert(
-        fc.asyncProperty(sized, sized, fc.array(range, { maxLength: 4 }), async (a, b, ranges) => {
+        fc.property(sized, sized, fc.array(range, { maxLength: 4 }), async (a, b, ranges) => {
           const [first, second] = [a, b].map(({ length, bytes }) => {
             const message = messageOf(++seq, length);
             return { message, packets: packetsOf(seq, message, bytes) };

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FrameMemory } from '../../../../core/totem/net/frame-memory.js';
 import { loadNative, TRANSMIT_FIELDS, type NativeUdpEndpoints } from '../../../../core/platform/native.js';
 import { closeNodes, multicastTexts, startNodes, unicastText } from './probe.js';
@@ -86,7 +86,7 @@ describe('net: bursts that arrive in one piece (GRO)', () => {
       let bytes = 0;
       const run = fc.record({ length: fc.integer({ min: 6, max: 1600 }), count: fc.integer({ min: 1, max: 40 }) });
       await fc.assert(
-        fc.asyncProperty(fc.array(run, { minLength: 1, maxLength: 2 }), async (runs) => {
+        fc.property(fc.array(run, { minLength: 1, maxLength: 2 }), async (runs) => {
           const lengths = runs.flatMap(({ length, count }) => new Array<number>(count).fill(length));
           const texts = lengths.map((length, i) => text(i, length));
           receiver.got.length = 0;

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   ALL_DESTINATIONS,
   HEAD_BYTES,
@@ -73,12 +73,12 @@ describe('net: native endpoints trust nothing they are told', () => {
     expect(() => endpoints.flush.call({} as never, 1)).to.throw(TypeError);
   });
 
-  it('survive any numbers in the transmit queue', () => {
+  it('survive any numbers in the transmit queue', async () => {
     const { endpoints, counter } = build();
     const small = fc.integer({ min: -3, max: 70000 });
     const number = fc.oneof(small, fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 }), fc.integer({ min: -1, max: 3 }));
     let sum = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(number, number, number, number), { maxLength: 40 }), (entries) => {
         transmit(endpoints, entries);
         endpoints.discardPending();
@@ -109,7 +109,7 @@ describe('net: native endpoints trust nothing they are told', () => {
     const number = fc.oneof(fc.integer({ min: -2, max: 12 }), fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 }));
     const lost = () => endpoints.counters[counterNames.indexOf('receiveNoFrame')]!;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(number, { minLength: SLOTS + 1, maxLength: SLOTS + 1 }),
         fc.array(number, { minLength: LARGE + 1, maxLength: LARGE + 1 }),
         fc.constantFrom(1, 5000),

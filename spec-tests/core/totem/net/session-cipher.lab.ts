@@ -1,7 +1,7 @@
 import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { loadNative, type NativeCryptor } from '../../../../core/platform/native.js';
 
 const CIPHERS = ['aes256-gcm', 'chacha20-poly1305'] as const;
@@ -76,8 +76,8 @@ for (const cipher of CIPHERS) {
       expect(a.got).to.deep.equal(['y']);
     });
 
-    it('are taken once, whenever and in whatever order they come', () => {
-      fc.assert(
+    it('are taken once, whenever and in whatever order they come', async () => {
+      await fc.assert(
         fc.property(fc.array(fc.nat(40), { minLength: 1, maxLength: 200 }), (order) => {
           const [a, b] = [new Life(cipher), new Life(cipher)];
           b.hear(a.say('first'), a);
@@ -174,10 +174,10 @@ for (const cipher of CIPHERS) {
       expect([b.got, late.got, a.cryptor.takeRenewals()]).to.deep.equal([order.map(String), [], 0]);
     });
 
-    it('that were changed, cut, or sealed with another key are nobody’s', () => {
+    it('that were changed, cut, or sealed with another key are nobody’s', async () => {
       const [a, b, other] = [new Life(cipher), new Life(cipher), new Life(cipher, new Uint8Array(128))];
       b.hear(a.say('proof'), a);
-      fc.assert(
+      await fc.assert(
         fc.property(fc.nat(), fc.nat(7), (at, bit) => {
           const packet = a.say('some text');
           packet[at % packet.length]! ^= 1 << bit;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CsError } from '../../../../core/base/errors.js';
 import type { Logger } from '../../../../core/base/logger.js';
 import { MessageView } from '../../../../core/base/message-view.js';
@@ -64,8 +64,8 @@ function pieceCounts(node: TestNode): number[] {
 }
 
 describe('packing: sender and receiver', () => {
-  it('gives every message of random sizes to every node, whole and in one order, as a Corosync receiver does', () => {
-    fc.assert(
+  it('gives every message of random sizes to every node, whole and in one order, as a Corosync receiver does', async () => {
+    await fc.assert(
       fc.property(script(sizes, 60), fc.integer({ min: 80, max: 200 }), (sends, capacity) =>
         checkDelivery(sends, capacity),
       ),
@@ -73,9 +73,9 @@ describe('packing: sender and receiver', () => {
     );
   });
 
-  it('does so up to 1 MiB', () => {
+  it('does so up to 1 MiB', async () => {
     const large = fc.oneof(sizes, fc.integer({ min: 100_000, max: 1024 * 1024 + 200 }));
-    fc.assert(
+    await fc.assert(
       fc.property(script(large, 20), (sends) => checkDelivery(sends, 1000)),
       { numRuns: 10 },
     );
@@ -262,11 +262,11 @@ describe('packing: sender and receiver', () => {
     expect(indexOf(node.received[0]!)).to.equal(0);
   });
 
-  it('makes its last message longer while that has not left and its frame has room, and nothing else', () => {
+  it('makes its last message longer while that has not left and its frame has room, and nothing else', async () => {
     const size = fc.oneof(fc.integer({ min: 4, max: 200 }), fc.integer({ min: 1300, max: 3000 }));
     const act = fc.record({ sender: fc.nat(1), size, again: fc.nat(3), rotate: fc.nat(9) });
     let longer = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(act, { minLength: 30, maxLength: 60 }), (acts) => {
         const { rings, nodes } = testRings(2, [{}, { littleEndian: false }]);
         rings.form([1, 2]);

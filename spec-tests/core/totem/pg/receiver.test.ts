@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Logger } from '../../../../core/base/logger.js';
 import { times } from '../../../support/effort.js';
 import type { FakePort, SentFrame } from './fake-ring.js';
@@ -202,11 +202,11 @@ describe('packing: frames that no correct node sends', () => {
     expect(node.packing.counters.malformedMessages).to.equal(1);
   });
 
-  it('survives any bytes', () => {
+  it('survives any bytes', async () => {
     const { port, node } = deafListener();
     const number = fc.oneof(fc.nat(3), fc.nat(255));
     const piece = fc.tuple(fc.boolean(), fc.array(number, { maxLength: 12 }));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.tuple(number, number),
         fc.array(piece, { maxLength: 5 }),
@@ -231,8 +231,8 @@ describe('packing: frames that no correct node sends', () => {
     expect(Buffer.from(node.received.at(-1)!.body).toString()).to.equal('sense');
   });
 
-  it('is in step again after frames were lost, as soon as Corosync is', () => {
-    fc.assert(
+  it('is in step again after frames were lost, as soon as Corosync is', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 8, max: 4000 }), { minLength: 20, maxLength: 60 }),
         fc.array(fc.nat(1000), { minLength: 1, maxLength: 5 }),

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FlowControl } from '../../../../core/totem/srp/flow-control.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../../core/totem/srp/parameters.js';
 import { WINDOW } from '../../../../core/totem/srp/sort-queue.js';
@@ -46,10 +46,10 @@ class Model {
 }
 
 describe('totem srp: flow control', () => {
-  it('computes as the formulas do, in unsigned 32-bit arithmetic, over any row of visits', () => {
+  it('computes as the formulas do, in unsigned 32-bit arithmetic, over any row of visits', async () => {
     const u32 = fc.oneof(fc.nat(100), fc.nat(3000), fc.integer({ min: 0, max: 2 ** 32 - 1 }));
     const visit = fc.record({ fcc: u32, backlog: u32, waiting: fc.nat(3000), sent: fc.nat(17) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(visit, { minLength: 1, maxLength: 12 }), (visits) => {
         const flow = new FlowControl();
         const model = new Model();

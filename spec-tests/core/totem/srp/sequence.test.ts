@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SendQueue } from '../../../../core/totem/srp/send-queue.js';
 import { before, distance, earlier, later, next, notAfter } from '../../../../core/totem/srp/sequence.js';
 import { SortQueue, WINDOW } from '../../../../core/totem/srp/sort-queue.js';
@@ -19,8 +19,8 @@ function corosyncLess(a: number, b: number): boolean {
 }
 
 describe('totem srp: sequence arithmetic', () => {
-  it('orders numbers less than 2^31 apart by their distance, around the wrap', () => {
-    fc.assert(
+  it('orders numbers less than 2^31 apart by their distance, around the wrap', async () => {
+    await fc.assert(
       fc.property(u32, fc.integer({ min: 1, max: 2 ** 31 - 1 }), (a, steps) => {
         const b = (a + steps) >>> 0;
         expect([before(a, b), before(b, a), before(a, a)]).to.deep.equal([true, false, false]);
@@ -33,8 +33,8 @@ describe('totem srp: sequence arithmetic', () => {
     );
   });
 
-  it('agrees with Corosync’s compare for numbers that a ring can have at the same time', () => {
-    fc.assert(
+  it('agrees with Corosync’s compare for numbers that a ring can have at the same time', async () => {
+    await fc.assert(
       fc.property(u32, fc.integer({ min: 0, max: WINDOW }), (a, steps) => {
         const b = (a + steps) >>> 0;
         // Corosync's changes its form at 2^31 and, wrapped, at 2^16; across those borders it is wrong by itself.
@@ -49,7 +49,7 @@ describe('totem srp: sequence arithmetic', () => {
 });
 
 describe('totem srp: sort queue', () => {
-  it('behaves like a map of the numbers after the released one, at most a window ahead', () => {
+  it('behaves like a map of the numbers after the released one, at most a window ahead', async () => {
     const command = fc.oneof(
       fc.record({ kind: fc.constant('add' as const), ahead: fc.integer({ min: -3, max: WINDOW + 3 }) }),
       fc.record({ kind: fc.constant('add' as const), ahead: fc.nat(20) }),
@@ -58,7 +58,7 @@ describe('totem srp: sort queue', () => {
       fc.record({ kind: fc.constant('miss' as const), ahead: fc.integer({ min: 1, max: 20 }) }),
     );
     const starts = fc.constantFrom(0, 1, 2 ** 31 - 8, 2 ** 32 - 8, 2 ** 32 - WINDOW);
-    fc.assert(
+    await fc.assert(
       fc.property(starts, fc.array(command, { maxLength: 60 }), (start, commands) => {
         const memory = WatchedMemory.watched(64, 128, 1);
         const queue = new SortQueue(memory);
@@ -112,7 +112,7 @@ describe('totem srp: sort queue', () => {
 });
 
 describe('totem srp: send queue', () => {
-  it('is a queue of frames, of bounded room, that takes another one’s frames behind its own and single ones before', () => {
+  it('is a queue of frames, of bounded room, that takes another one’s frames behind its own and single ones before', async () => {
     const step = fc.oneof(
       fc.constant('push' as const),
       fc.constant('push' as const),
@@ -120,7 +120,7 @@ describe('totem srp: send queue', () => {
       fc.constant('append' as const),
       fc.constant('unshift' as const),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 6 }), fc.array(step, { maxLength: 80 }), (capacity, steps) => {
         const queue = new SendQueue(capacity);
         const other = new SendQueue(capacity);

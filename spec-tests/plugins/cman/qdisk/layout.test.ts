@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { minDiskBytes, slotOffset } from '../../../../plugins/cman/qdisk/layout.js';
 import { Damage, decodeBlock, encodeBlock } from '../../../../plugins/cman/qdisk/layout-block.js';
 import { readLabel, writeLabel } from '../../../../plugins/cman/qdisk/layout-label.js';
@@ -98,8 +98,8 @@ describe('qdisk: layout', () => {
     expect(minDiskBytes(512)).to.equal(73_728);
   });
 
-  it('gives back every block and label that is written', () => {
-    fc.assert(
+  it('gives back every block and label that is written', async () => {
+    await fc.assert(
       fc.property(anyBlock, fc.constantFrom(512, 4096), (block, sectorBytes) => {
         const sector = writeNodeBlock(block, sectorBytes);
         expect(sector.length).to.equal(sectorBytes);
@@ -132,9 +132,9 @@ describe('qdisk: layout', () => {
     expect(readLabel(encodeBlock(data, 512, 1))).to.deep.include({ host: 'n1', label: 'shop' });
   });
 
-  it('finds every change of a bit that is not behind the data', () => {
+  it('finds every change of a bit that is not behind the data', async () => {
     const sector = writeNodeBlock(master, 512);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: (32 + 80) * 8 - 1 }), (bit) => {
         const damaged = sector.slice();
         damaged[bit >> 3]! ^= 1 << (bit & 7);

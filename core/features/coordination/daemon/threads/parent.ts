@@ -37,7 +37,7 @@ function parentOfThread(): Parent {
   attempt(() => loadNative().guardHeap(new Uint8Array(progress.buffer, 4 * Field.HEAP, 1)));
   protectDaemon();
   const logsConsole = threads.getEnvironmentData(CONSOLE_TO_LOG) === true;
-  return { module, progress, logsConsole, port: threads.parentPort!, stepped: () => undefined };
+  return { module, progress, logsConsole, port: threads.parentPort as Parent['port'], stepped: () => undefined };
 }
 
 /** Stops the thread before it does anything that could end the daemon. The code then starts again in a process. */

@@ -4,7 +4,7 @@ const read = fs.readFileSync;
 
 /** While `sources` is set, it remembers the texts that are read, which include all CommonJS modules. */
 function readPinned(...args: Parameters<typeof read>): unknown {
-  const [path, encoding] = args;
+  const [path, encoding] = args as [(typeof args)[0], unknown];
   const { sources } = readPinned;
   if (sources === undefined || typeof path === 'number' || (encoding !== 'utf8' && encoding !== 'utf-8'))
     return read(...args);

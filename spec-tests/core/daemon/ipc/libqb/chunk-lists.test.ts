@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concat } from '../../../../../core/base/bytes.js';
 import { MessageView } from '../../../../../core/base/message-view.js';
 import { expandEvents, RequestMerger } from '../../../../../core/daemon/ipc/chunk-lists.js';
@@ -84,9 +84,9 @@ class Ring {
 }
 
 describe('lists and the chunks of a libqb ring buffer (core/totem/performance.md)', () => {
-  it('expands a list into the events that are written one by one, across the end of a full ring', () => {
+  it('expands a list into the events that are written one by one, across the end of a full ring', async () => {
     let expanded = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 300 }), { minLength: 60, maxLength: 150 }), (lengths) => {
         const ring = new Ring();
         const data = lengths.map(dataOf);
@@ -117,10 +117,10 @@ describe('lists and the chunks of a libqb ring buffer (core/totem/performance.md
     expect(expandEvents(native, listOf(data), new RingWriter(memory))).to.equal(0);
   });
 
-  it('merges consecutive requests with one key, and keeps all others as they are, in order', () => {
+  it('merges consecutive requests with one key, and keeps all others as they are, in order', async () => {
     let merged = 0;
     const choice = fc.tuple(fc.nat({ max: 200 }), fc.nat({ max: 19 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(choice, { minLength: 60, maxLength: 150 }), (choices) => {
         const ring = new Ring();
         const sent = choices.map(([length, kind], number) => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BlockPool, QueueBudget } from '../../../../../core/host/queues/block-pool.js';
 import { SharedLogs } from '../../../../../core/host/queues/event-log.js';
 import { EventQueue } from '../../../../../core/host/queues/event-queue.js';
@@ -9,9 +9,9 @@ const shift = fc.record({ shift: fc.nat(20) });
 type Step = { readonly push: number } | { readonly shift: number };
 
 describe('the queue of messages that a client has no room for', () => {
-  it('gives every message back as it was, in order, and accounts for all bytes', () => {
+  it('gives every message back as it was, in order, and accounts for all bytes', async () => {
     const budget = new QueueBudget();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(push, push, shift) as fc.Arbitrary<Step>, { maxLength: 200 }), (steps) => {
         const queue = new EventQueue(budget, new SharedLogs(budget));
         const expected: { length: number; fill: number }[] = [];

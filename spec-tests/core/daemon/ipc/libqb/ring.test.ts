@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HeaderWord, Magic, ringBytes } from '../../../../../core/client/protocol/libqb/layout.js';
 import { BAD_CHUNK, RingReader, RingWriter, type RingMemory } from '../../../../../core/client/protocol/libqb/ring.js';
 import { RingFiles } from '../../../../../core/client/protocol/libqb/ring-files.js';
@@ -102,11 +102,11 @@ describe('libqb ring (captures/shm-rings.txt)', () => {
     expect([...reader.bytes.subarray(reader.offset, reader.offset + 2)]).to.deep.equal([4, 5]);
   });
 
-  it('makes a message longer that nobody reads yet: its entries come in order, whole, and with its own length', () => {
+  it('makes a message longer that nobody reads yet: its entries come in order, whole, and with its own length', async () => {
     const head = new Uint8Array(16);
     const most = 600;
     let joined = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 199 }), { maxLength: 80 }), (choices) => {
         const ring = plainRing(4096);
         const writer = new RingWriter(ring);
@@ -216,14 +216,14 @@ describe('libqb ring (captures/shm-rings.txt)', () => {
       server.close();
     });
 
-    it('carries messages of any length over its end, in order and unchanged', () => {
+    it('carries messages of any length over its end, in order and unchanged', async () => {
       const server = newRing(8000);
       const client = RingFiles.open(native, join(directory, 'r'), 8000, true);
       const writer = new RingWriter(server);
       const reader = new RingReader(client);
       expect(new Int32Array(server.header)[HeaderWord.REFERENCES]).to.equal(2);
       try {
-        fc.assert(
+        await fc.assert(
           fc.property(fc.array(fc.integer({ min: 0, max: 8000 }), { maxLength: 60 }), (lengths) => {
             let number = 0;
             const waiting: { length: number; fill: number }[] = [];

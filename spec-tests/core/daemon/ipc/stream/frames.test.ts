@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concat, u32Bytes } from '../../../../../core/base/bytes.js';
 import { MalformedMessage } from '../../../../../core/base/message-view.js';
 import {
@@ -44,15 +44,15 @@ describe('the frames of the stream socket', () => {
   const bodies = fc.array(fc.uint8Array({ maxLength: 300, size: 'max' }));
   const streamOf = (all: Uint8Array[]): Uint8Array => concat(all.map((body) => encodeFrame(FrameKind.REQUEST, [body])));
 
-  it('arrive whole and stay intact, however the stream is cut', () => {
+  it('arrive whole and stay intact, however the stream is cut', async () => {
     const property = fc.property(bodies, cuts, (all, lengths) => {
       const frames = all.map((body) => ({ kind: FrameKind.REQUEST, body }));
       expect(parse(streamOf(all), lengths)).to.deep.equal({ frames, rest: 0 });
     });
-    fc.assert(property, { numRuns: times(3200) });
+    await fc.assert(property, { numRuns: times(3200) });
   });
 
-  it('are refused or read within their limits after any damage, whatever the cuts', () => {
+  it('are refused or read within their limits after any damage, whatever the cuts', async () => {
     const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1 });
     const property = fc.property(bodies, damage, cuts, (all, changes, lengths) => {
       const bytes = streamOf([new Uint8Array(1), ...all]);
@@ -62,7 +62,7 @@ describe('the frames of the stream socket', () => {
       for (const { kind, body } of result.frames) expect(body.length).to.be.at.most(SMALL.get(kind)!);
       if (result.rest !== 'malformed') expect(result.rest).to.be.below(FRAME_HEADER_BYTES + 300);
     });
-    fc.assert(property, { numRuns: times(3200) });
+    await fc.assert(property, { numRuns: times(3200) });
   });
 
   it('are refused at the first byte of text, and at the header of an oversized one', () => {

@@ -15,7 +15,7 @@ import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concat, u32Bytes } from '../../../../../core/base/bytes.js';
 import { CsError } from '../../../../../core/base/errors.js';
 import { connectStream } from '../../../../../core/client/stream/connect.js';
@@ -187,7 +187,7 @@ describe('the stream socket', () => {
       .tuple(fc.constantFrom(FrameKind.OPEN, FrameKind.REQUEST, FrameKind.END), fc.uint8Array())
       .map(([kind, body]) => encodeFrame(kind, [body]));
     const input = fc.array(fc.oneof(fc.constant(OPEN), frame, fc.uint8Array()));
-    const property = fc.asyncProperty(input, async (parts) => void (await answerOf(raw(...parts).end())));
+    const property = fc.property(input, async (parts) => void (await answerOf(raw(...parts).end())));
     await fc.assert(property, { numRuns: times(3200) });
     await expectEcho(other);
     await eventually('the last disconnection', () => service.clients.length === 1);

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { MessageChannel } from 'node:worker_threads';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { HttpConfig } from '../../../../../../core/daemon/config/model.js';
 import type { CallMessage } from '../../../../../../core/features/coordination/daemon/http/messages.js';
 import openApi from '../../../../../../core/features/coordination/daemon/http/thread/api.js';
@@ -38,7 +38,7 @@ function statusOf(...request: Parameters<typeof parse>): number {
 }
 
 describe('the parser of HTTP requests', () => {
-  it('accepts any input, or refuses it as the mistake of its sender', () => {
+  it('accepts any input, or refuses it as the mistake of its sender', async () => {
     const pieces = (...known: string[]) =>
       fc
         .array(
@@ -85,7 +85,7 @@ describe('the parser of HTTP requests', () => {
       fc.uint8Array(),
     );
     const type = fc.constantFrom(undefined, 'application/json; charset=utf-8', 'application/octet-stream', ';');
-    fc.assert(
+    await fc.assert(
       fc.property(route, fc.oneof(fc.constant(''), rest), body, type, (start, end, bytes, contentType) => {
         expect(statusOf(start + end, bytes, contentType)).to.be.within(200, 415);
       }),
@@ -93,9 +93,9 @@ describe('the parser of HTTP requests', () => {
     );
   });
 
-  it('passes on every key and every value unchanged', () => {
+  it('passes on every key and every value unchanged', async () => {
     const keys = fc.string({ unit: 'binary', minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(keys, fc.json({ stringUnit: 'binary' }), (key, json) => {
         const command = parse(`PUT /v1/map/${encodeURIComponent(key)}`, json);
         const [step] = command.kind === 'set' ? command.steps : [];
