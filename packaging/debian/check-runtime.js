@@ -1,7 +1,7 @@
 // Warns if the Node.js that runs this is no long-term release, or gets no security updates any more.
 const major = Number(process.versions.node.split('.')[0]);
-// Support ends with April. Up to version 26 there were two major versions a year, and since then there is one.
-const lastYear = major <= 26 ? 2016 + major / 2 : 2003 + major;
+// Support ends with April. There is one major version a year.
+const lastYear = 2003 + major;
 
 function problem() {
   if (process.release.lts === undefined) return 'is not an LTS release';

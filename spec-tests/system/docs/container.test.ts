@@ -7,9 +7,9 @@ const textOf = (name: string): string =>
   readFileSync(resolve(import.meta.dirname, '../../../packaging/container', name), 'utf8');
 
 describe('packaging/container', () => {
-  it('contains the LTS of Node.js that CI tests', () => {
-    const [, lts] = /^LTS=(\d+)$/m.exec(textOf('../../.ci/newcomer'))!;
-    expect(textOf('Containerfile')).to.include(`/node:${lts}-`).and.not.include('NODE_RUNTIME');
+  it('contains the version of Node.js that the package requires', () => {
+    const [, version] = /"node": ">=(\d+)"/.exec(textOf('../../package.json'))!;
+    expect(textOf('Containerfile')).to.include(`/node:${version}-`).and.not.include('NODE_RUNTIME');
   });
 
   it('gives each container the address that corosync.conf has for its name, and asks for its health where it answers', async () => {

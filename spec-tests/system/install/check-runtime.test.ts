@@ -17,8 +17,8 @@ function warningFor(version: string, lts: string | undefined, day: string): stri
 
 describe('the build of the Debian package', () => {
   it('warns of a Node.js without support, and of no other', () => {
-    expect(warningFor('20.20.2', 'Iron', '2026-05-01')).to.match(/unsupported since April 2026.*NODE_RUNTIME/);
-    expect(warningFor('25.9.0', undefined, '2026-05-01')).to.match(/is not an LTS release/);
+    expect(warningFor('26.11.0', 'Lithium', '2029-05-01')).to.match(/unsupported since April 2029.*NODE_RUNTIME/);
+    expect(warningFor('27.0.0', undefined, '2027-05-01')).to.match(/is not an LTS release/);
     expect(warningFor('26.11.0', 'Lithium', '2029-04-30')).to.equal('');
   });
 });

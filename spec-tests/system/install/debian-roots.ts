@@ -6,13 +6,13 @@ const MIRROR = 'http://deb.debian.org/debian';
 const PACKAGES_12 =
   `adduser corosync crmsh csync2 dbus iproute2 iputils-ping needrestart nftables openssh-client openssh-server pacemaker
   pacemaker-cli-utils pcs procps psmisc python3-cffi-backend rsync sudo systemd systemd-sysv`.split(/\s+/);
-const PACKAGES_13 = ['adduser', 'corosync', 'nodejs', 'pacemaker', 'systemd', 'systemd-sysv'];
+const PACKAGES_13 = ['adduser', 'corosync', 'libatomic1', 'pacemaker', 'systemd', 'systemd-sysv'];
 const DATABASE = 'dbus fence-agents iproute2 nginx postgresql procps resource-agents systemd-sysv telnet'.split(' ');
 
 /** A Debian 12 with Pacemaker, pcs and crmsh, and without Node.js. */
 export const debian12 = (): string => rootOf('bookworm', PACKAGES_12, process.env['DEBIAN_12_ROOT']);
 
-/** A Debian 13 with Pacemaker and Debian's Node.js. */
+/** A Debian 13 with Pacemaker, and without Node.js. */
 export const debian13 = (): string => rootOf('trixie', PACKAGES_13);
 
 /** A Debian 12 with PostgreSQL, nginx and the agents, and without Node.js or another cluster stack. */

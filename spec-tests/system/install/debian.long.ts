@@ -1,7 +1,7 @@
 // @needs root debootstrap systemd-nspawn lintian
 // @cpus 1
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { copyFileSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
 import { spawnSync } from '../../support/commands.js';
@@ -23,7 +23,12 @@ quorum {
 }
 `;
 
-describe("the Debian package without a runtime, on Debian 13 with Debian's Node.js", function () {
+/** Debian's own package is too old. This one has only /usr/bin/node, and stands for that of NodeSource. */
+const INSTALL_NODE = `mkdir -p /tmp/nodejs/DEBIAN && install -D /mnt/node /tmp/nodejs/usr/bin/node &&
+  printf 'Package: nodejs\\nVersion: ${process.versions.node}\\nArchitecture: all\\n' > /tmp/nodejs/DEBIAN/control &&
+  dpkg-deb -Znone --build /tmp/nodejs && dpkg --install /tmp/nodejs.deb && rm -r /tmp/nodejs*`;
+
+describe('the Debian package without a runtime, on Debian 13', function () {
   this.timeout(900_000);
   needsLab(this);
   const hosts = new DebianHosts([1], debian13, { NODE_RUNTIME: 'none' });
@@ -31,7 +36,9 @@ describe("the Debian package without a runtime, on Debian 13 with Debian's Node.
   const install = (): Promise<string> => run('dpkg --install /mnt/chorale_*.deb');
 
   before(async () => {
+    copyFileSync(process.execPath, join(hosts.files, 'node'));
     await hosts.start();
+    await run(INSTALL_NODE);
     await install();
     await hosts.write(1, '/etc/corosync/corosync.conf', CONFIGURATION);
   });

@@ -49,6 +49,8 @@ function buildPackage(commit: string, directory: string): string {
   const [, ...dependencies] = run(CHECKOUT, 'npm', 'ls', '--omit=dev', '--all', '--parseable').split('\n');
   for (const path of dependencies) copy(CHECKOUT, relative(CHECKOUT, path));
   const tarball = run(cacheOf(commit), 'npm', 'pack', '--ignore-scripts', '--silent', '--pack-destination', directory);
+  // As today's script does, for a Node.js that is installed without its licence.
+  run(directory, 'sed', '-i', 's#copyright}} #&/usr/share/doc/nodejs/LICENSE #', 'packaging/debian/build');
   run(directory, 'packaging/debian/build', tarball);
   const name = readdirSync(directory).find((each) => each.endsWith('.deb'))!;
   return join(directory, name);
