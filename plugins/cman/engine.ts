@@ -155,7 +155,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       read: (done, file) => this.read(done, file),
     };
     this.updates = new ConfigurationUpdates(updating);
-    this.wait = clock.timer(() => this.membership.endWait());
+    this.wait = clock.timer(() => this.endWait());
     this.catchUp = new CatchUp({
       ...updating,
       retryMs: () => this.configuration.reloadRetryMs,
@@ -509,6 +509,14 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
 
   private get tokenMs(): number {
     return Number(this.keys.get('runtime.config.totem.token') ?? 10_000);
+  }
+
+  /** After an abrupt end, the others would fence this node, and it would boot with the same file again. */
+  private endWait(): void {
+    const cause = this.membership.endWait();
+    if (cause === undefined) return;
+    this.context.log.log('crit', cause);
+    this.control.leave(cause);
   }
 
   private end(cause: string): void {

@@ -332,12 +332,13 @@ export class Membership {
     return !isAhead;
   }
 
-  /** No reload has brought the cluster to this node's version. */
-  endWait(): void {
-    if (!this.isAhead) return;
+  /** Returns the reason to leave if no reload has brought the cluster to this node's version. */
+  endWait(): string | undefined {
     const { version } = this.configuration;
-    if (version <= this.clusterVersion) this.synchronized();
-    else this.listener.end(`this node has version ${version} of the configuration: ${adviceFor(this.clusterVersion)}`);
+    if (this.isAhead && version > this.clusterVersion)
+      return `this node has version ${version} of the configuration: ${adviceFor(this.clusterVersion)}`;
+    if (this.isAhead) this.synchronized();
+    return undefined;
   }
 
   /** Prevents the merge of two partitions whose clients have diverged state. */
@@ -448,5 +449,5 @@ function isRemoved({ leaveReason }: CmanNode): boolean {
 }
 
 function adviceFor(used: number): string {
-  return `the cluster uses version ${used}. Load the newer one ("chorale cman reload", when all nodes have the file), then start that node again`;
+  return `the cluster uses version ${used}. Load the newer one (copy the file to a member, and run "chorale config push" there), then start that node again`;
 }

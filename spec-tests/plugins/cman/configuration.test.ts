@@ -140,7 +140,7 @@ describe('cman: its configuration', () => {
     expect((await cluster.settled(cluster.client(1).extra())).expectedVotes).to.equal(2);
   });
 
-  it('a node that starts with a newer version than the others use ends after a minute, and they go on', async () => {
+  it('a node that starts with a newer version than the others use leaves gracefully after a minute, and they go on', async () => {
     const cluster = await CmanCluster.formed([1, 2, 3]);
     const { simulated } = cluster;
     simulated.crash(3);
@@ -152,7 +152,7 @@ describe('cman: its configuration', () => {
     expect([daemon.ended, cluster.isQuorate(3)]).to.deep.equal([[], false]);
     await simulated.run(61_000);
     expect(daemon.ended[0]).to.match(
-      /^this node has version 2 of the configuration: the cluster uses version 1\. Load the newer one/,
+      /^left: this node has version 2 of the configuration: the cluster uses version 1\. Load the newer one/,
     );
     expect([1, 2].map((id) => cluster.isQuorate(id))).to.deep.equal([true, true]);
   });
