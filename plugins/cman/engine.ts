@@ -129,6 +129,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       introduce: () => this.introduceAgain(() => undefined),
       end: (cause) => this.end(cause),
       nowUs,
+      nowMs: () => clock.now(),
     });
     this.ports = new Ports(this.link);
     this.barriers = new Barriers(this.membership, this.link, clock);

@@ -63,9 +63,18 @@ export class CatchUp {
     membership.configurationFailed(true);
     read((next) => {
       if (file !== undefined && this.refuses(next)) this.isBehind();
-      else if (typeof next === 'string' || next.version < this.wanted.version) this.isBehind();
+      else if (
+        typeof next === 'string' ||
+        (file === undefined ? !this.isInUse(next) : next.version < this.wanted.version)
+      )
+        this.isBehind();
       else next.use((problem) => (problem === undefined ? this.caughtUp() : this.isBehind()));
     }, file);
+  }
+
+  /** A later version in this node's own file is a draft that nobody has checked. All other nodes would have to follow it. */
+  private isInUse({ version }: Candidate): boolean {
+    return version === Math.max(this.wanted.version, this.dependencies.inUse().version);
   }
 
   private refuses(next: Candidate | string): boolean {

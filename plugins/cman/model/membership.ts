@@ -20,6 +20,8 @@ export interface MembershipListener {
   /** Stops the daemon. */
   end(cause: string): void;
   nowUs(): bigint;
+  /** The monotonic clock. */
+  nowMs(): number;
 }
 
 interface CountBefore {
@@ -29,6 +31,8 @@ interface CountBefore {
 
 /** A node that was fenced while a member still counts as fenced if it leaves within this time. */
 const FENCED_FOR_SECONDS = 120n;
+/** With two_node, a starting node is quorate alone until it has found the others, which takes less time than this. */
+const SETTLE_MS = 10_000;
 const NOWHERE: RingId = { representative: 0, seq: 0 };
 
 /**
@@ -48,8 +52,11 @@ export class Membership {
   isMisconfigured = false;
   /** This node has not been on a ring with others yet. */
   private isFirst = true;
+  /** It changes only with the ring, so that all nodes judge by the same introductions. */
+  private isSettled = false;
+  private quorateSince = Infinity;
   private synchronizing = true;
-  /** The newest version of the configuration among this ring's nodes that have been on a ring with others. */
+  /** The newest version of the configuration among this ring's nodes that are no newcomers. */
   private clusterVersion = 0;
   /** By sender: the introductions that `clusterVersion` decides. That is known only when all nodes have introduced themselves. */
   private readonly undecided = new Map<CmanNode, Transition>();
@@ -112,6 +119,7 @@ export class Membership {
     this.device?.ringChanged();
     if (kind === 'regular') {
       this.messageRing = ringId.seq;
+      this.isSettled ||= this.listener.nowMs() - this.quorateSince >= SETTLE_MS;
       this.clusterVersion = 0;
       this.undecided.clear();
       this.ahead.clear();
@@ -131,6 +139,7 @@ export class Membership {
     const { votes, expectedVotes, isDirty, fencing } = this.own;
     return {
       isFirst: this.isFirst,
+      isSettled: this.isSettled,
       clusterId,
       clusterName: clusterName.slice(0, MAX_CLUSTER_NAME),
       votes,
@@ -154,7 +163,7 @@ export class Membership {
       const advice = 'give all nodes of the ring the same configuration';
       return this.log.log('error', `node ${sender} ${mismatch}: it is not a member; ${advice}`);
     }
-    if (!transition.isFirst) this.clusterVersion = Math.max(this.clusterVersion, configVersion);
+    if (!isNewcomer(transition)) this.clusterVersion = Math.max(this.clusterVersion, configVersion);
     this.undecided.delete(node);
     if (!this.hasNewerNewcomer(transition)) this.admit(node, transition);
     else if (this.synchronizing) this.undecided.set(node, transition);
@@ -289,7 +298,7 @@ export class Membership {
   /** All nodes of the ring have introduced themselves. */
   synchronized(): void {
     for (const [node, transition] of this.undecided)
-      if (!this.admitUnlessAhead(node, transition) && this.isFirst) return;
+      if (!this.admitUnlessAhead(node, transition) && this.isNewcomer) return;
     this.undecided.clear();
     this.isAhead = false;
     if (this.nodes.members.length > 1) this.isFirst = false;
@@ -312,9 +321,13 @@ export class Membership {
   }
 
   /** Of the sender and this node, only one has just started, and that one has the newer configuration. */
-  private hasNewerNewcomer({ isFirst, configVersion }: Transition): boolean {
-    const { version } = this.configuration;
-    return isFirst !== this.isFirst && (isFirst ? configVersion > version : configVersion < version);
+  private hasNewerNewcomer(transition: Transition): boolean {
+    const lead = transition.configVersion - this.configuration.version;
+    return isNewcomer(transition) !== this.isNewcomer && (this.isNewcomer ? lead < 0 : lead > 0);
+  }
+
+  private get isNewcomer(): boolean {
+    return isNewcomer({ isFirst: this.isFirst, isSettled: this.isSettled });
   }
 
   /**
@@ -322,13 +335,13 @@ export class Membership {
    * reload does not stand for the cluster: it has to catch up anyway.
    */
   private admitUnlessAhead(node: CmanNode, transition: Transition): boolean {
-    const version = this.isFirst ? this.configuration.version : transition.configVersion;
+    const version = this.isNewcomer ? this.configuration.version : transition.configVersion;
     const isAhead = version > this.clusterVersion;
     const text = `has version ${version} of the configuration, and waits for the cluster, which uses version ${this.clusterVersion}`;
     if (!isAhead) this.admit(node, transition);
-    else if (this.isFirst) this.isAhead = true;
+    else if (this.isNewcomer) this.isAhead = true;
     else this.ahead.set(node, transition);
-    if (isAhead) this.log.log('warning', `${this.isFirst ? 'this node' : `node ${node.id}`} ${text}`);
+    if (isAhead) this.log.log('warning', `${this.isNewcomer ? 'this node' : `node ${node.id}`} ${text}`);
     return !isAhead;
   }
 
@@ -438,10 +451,15 @@ export class Membership {
   }
 
   private report(report: QuorumReport): void {
+    this.quorateSince = report.quorate ? Math.min(this.quorateSince, this.listener.nowMs()) : Infinity;
     this.reported = report;
     this.listener.decide(report);
     this.listener.stateChanged();
   }
+}
+
+function isNewcomer({ isFirst, isSettled }: Pick<Transition, 'isFirst' | 'isSettled'>): boolean {
+  return isFirst && !isSettled;
 }
 
 function isRemoved({ leaveReason }: CmanNode): boolean {

@@ -55,12 +55,14 @@ export function decodeAddress(message: MessageView, at: number): Address {
 }
 
 /** Flags of a TRANSITION. */
-const Flag = { BEEN_DOWN: 1, FENCED: 2, FENCED_WHILE_UP: 4, SEES_DISALLOWED: 8, DIRTY: 16 } as const;
+const Flag = { BEEN_DOWN: 1, FENCED: 2, FENCED_WHILE_UP: 4, SEES_DISALLOWED: 8, DIRTY: 16, SETTLED: 32 } as const;
 
 /** A node's introduction on each new ring. The node becomes a member when it is delivered. */
 export interface Transition {
   /** It has not been on a ring with others yet. */
   readonly isFirst: boolean;
+  /** It has been quorate alone for long enough to run services. */
+  readonly isSettled: boolean;
   readonly clusterId: number;
   readonly votes: number;
   readonly expectedVotes: number;
@@ -86,7 +88,12 @@ export function encodeTransition(one: Omit<Transition, 'major'>, notice: number 
     .setU8(1, Number(one.isFirst))
     .setU16(2, one.clusterId)
     .set(4, numbers(one.votes, one.expectedVotes, VERSION.major, VERSION.minor, VERSION.patch, one.configVersion))
-    .set32(28, (one.isDirty ? Flag.DIRTY : 0) | (one.seesDisallowed ? Flag.SEES_DISALLOWED : 0))
+    .set32(
+      28,
+      (one.isDirty ? Flag.DIRTY : 0) |
+        (one.seesDisallowed ? Flag.SEES_DISALLOWED : 0) |
+        (one.isSettled ? Flag.SETTLED : 0),
+    )
     .set64(32, one.fencedAt)
     .set64(40, one.startedAt)
     .setText(48, MAX_CLUSTER_NAME + 1, one.clusterName)
@@ -97,6 +104,7 @@ export function decodeTransition(message: MessageView, at: number): Transition {
   const flags = message.u32(at + 28);
   return {
     isFirst: message.u8(at + 1) !== 0,
+    isSettled: (flags & Flag.SETTLED) !== 0,
     clusterId: message.u16(at + 2),
     votes: message.u32(at + 4),
     expectedVotes: message.u32(at + 8),

@@ -46,6 +46,9 @@ interface Round extends Proposal {
 
 /** The time that nodes have to answer a proposal. */
 const ANSWER_MS = 8000;
+/** The quorate nodes would have to stop their services and follow the new version, or could give its number to another file. */
+const NO_QUORUM =
+  'this node has no quorum: push on a node that has it. If none has, copy the file to all nodes, and run "chorale reload"';
 
 /**
  * Applies a new configuration on all members at the same point of the message order, or on none. One node proposes its file, each
@@ -128,6 +131,7 @@ export class ConfigurationUpdates {
       if (typeof next === 'string') this.finish(next);
       else if (next.refusal !== undefined) this.finish(next.refusal);
       else if (file !== undefined && next.version <= dependencies.inUse().version) this.finish(this.outdated);
+      else if (file !== undefined && !dependencies.membership.isQuorate) this.finish(NO_QUORUM);
       else if (next.losses !== undefined) this.finish(next.losses);
       else if (next.text === dependencies.inUse().text) next.use((problem) => this.finish(problem));
       else {

@@ -156,6 +156,25 @@ describe('cman: its configuration', () => {
     );
     expect([1, 2].map((id) => cluster.isQuorate(id))).to.deep.equal([true, true]);
   });
+
+  for (const [aloneMs, quorate] of [
+    [1000, [false, true]],
+    [30_000, [true, false]],
+  ] as const) {
+    it(`a node that has been quorate alone for ${aloneMs} ms ${quorate[0] ? 'holds back' : 'follows'} one with a newer version`, async () => {
+      const cluster = new CmanCluster([1, 2], { 'quorum.two_node': 1, 'quorum.expected_votes': 1 });
+      const { simulated } = cluster;
+      const daemon = cluster.daemons.get(2)!;
+      daemon.keys = { ...daemon.keys, 'totem.config_version': 2 };
+      simulated.start(1);
+      await simulated.formed(1);
+      await simulated.run(aloneMs);
+      simulated.start(2);
+      await simulated.formed(1, 2);
+      await simulated.run(100);
+      expect([1, 2].map((id) => cluster.isQuorate(id))).to.deep.equal(quorate);
+    });
+  }
 });
 
 const NEWER = { 'totem.config_version': 2, 'quorum.expected_votes': 5 };

@@ -74,6 +74,30 @@ describe('a pushed cluster.conf', () => {
     await expectEverywhere(fileOf(2), 2);
   });
 
+  it('replaces a later draft on a node that has missed it, and keeps the draft', async () => {
+    await form();
+    cluster.partition([1, 2], [3]);
+    await cluster.formed(1, 2);
+    cluster.machine(3).configuration = fileOf(7, 'draft');
+    await cluster.settled(push(fileOf(2), { allowDown: true }));
+    cluster.partition();
+    await cluster.formed(1, 2, 3);
+    await cluster.run(3000);
+    await expectEverywhere(fileOf(2), 2);
+    const [, kept] = [...cluster.machine(3).files].find(([path]) => path.endsWith('.previous'))!;
+    expect(kept).to.equal(fileOf(7, 'draft'));
+  });
+
+  it('is refused without quorum, because it would replace the version of the nodes that have it', async () => {
+    await form();
+    cluster.partition([1, 2], [3]);
+    await cluster.formed(3);
+    await rejects(cluster.settled(push(fileOf(2), { allowDown: true }, 3)), /this node has no quorum/);
+    cluster.partition();
+    await cluster.formed(1, 2, 3);
+    await expectEverywhere(fileOf(1), 1);
+  });
+
   it('admits a node that has started with it before the members use it', async () => {
     await form();
     cluster.crash(3);
