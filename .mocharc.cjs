@@ -1,7 +1,7 @@
 const { existsSync, readdirSync } = require('node:fs');
 const { availableParallelism } = require('node:os');
 const { buildFor } = require('./spec-tests/support/current-build.cjs');
-const { COMPILER_OPTIONS, HEAP_OPTIONS } = require('./spec-tests/support/v8-options.cjs');
+const { HEAP_OPTIONS } = require('./spec-tests/support/v8-options.cjs');
 
 const SOURCES = './spec-tests/support/sources.mjs';
 
@@ -31,19 +31,13 @@ function testFiles() {
   return [...new Set(files)].filter((file) => tiers.includes(tierOf(file)) || extraFiles.includes(file));
 }
 
-/** The tests in real time measure speed and memory, so they keep V8's defaults. Long runs gain from full optimization. */
-function v8Options() {
-  if (tiers.join() === 'sim') return [...HEAP_OPTIONS, ...(isLong ? [] : COMPILER_OPTIONS)];
-  return tiers.join() === 'test' && named.length === 0 ? COMPILER_OPTIONS : [];
-}
-
 buildFor(named.length > 0 ? named : ['spec-tests']);
 
 module.exports = {
   import: [SOURCES],
-  // This list replaces the other options of Node.js.
-  ...(v8Options().length > 0 && {
-    'node-option': [`import=${SOURCES}`, ...v8Options().map((option) => option.slice(2))],
+  // This list replaces the other options of Node.js. The tests in real time measure speed and memory, so they keep V8's defaults.
+  ...(tiers.join() === 'sim' && {
+    'node-option': [`import=${SOURCES}`, ...HEAP_OPTIONS.map((option) => option.slice(2))],
   }),
   require: ['./spec-tests/support/worker-process.ts', './spec-tests/support/reporter.ts'],
   reporter: 'project',

@@ -25,10 +25,7 @@ const BENCHMARK = 'dist/bench/ring';
 const THREAD_MODULES = 'dist/core/features/coordination/daemon/threads';
 const HELD_FILES = 'dist/core/platform/held-files.js';
 const PAGE = 'dist/core/daemon/monitoring/http/page';
-const FRESH_HOOKS = 'dist/core/host/loading/fresh-hooks.js';
-/** A running daemon of 0.7.0 holds no files, and loads these two by their names after its package has been replaced. */
-const SERVICE_THREAD = 'dist/core/coordination/daemon/threads/start.cjs';
-const PARSE_TASK = 'dist/plugins/amf/configuration/parse-task.js';
+const SERVICE_THREAD = `${THREAD_MODULES}/start.js`;
 /** The commands in packaging/cman, which monitoring runs often. */
 const SUITE_TOOLS = 'dist/plugins/cman/cli/tools/main.js';
 /** The entries of threads and child processes (core/daemon/loader/start-entry.ts), with the modules that each imports by a variable. */
@@ -89,8 +86,7 @@ await Promise.all([
   bundleCommands(),
   process.argv.includes('--product') || bundleBenchmarkNode(shared),
   bundleExports(sharedByDaemon, exported).then(bundleServiceThread),
-  ...Object.entries(THREADS).map(([main, modules]) => bundleEntry(main, bundleOf(main), modules)),
-  bundleModule(PARSE_TASK, { outfile: PARSE_TASK.replace(/js$/, 'bundle.js') }),
+  ...Object.entries(THREADS).map(([main, modules]) => bundleEntry(main, modules)),
   bundleModule(SUITE_TOOLS, { outfile: SUITE_TOOLS.replace(/js$/, 'bundle.js'), external: ['ldapts', 'saxes'] }),
 ]);
 listHeldFiles();
@@ -107,10 +103,7 @@ function listHeldFiles() {
     'package.json',
     ...['plugins', 'service'].flatMap((name) => [`${BUNDLE}/${name}.js`, `${BUNDLE}/${name}.js.cache`]),
     ...['daemon.js', 'daemon.js.cache', 'libraries.js', 'libraries.json'].map((name) => `${BUNDLE}/${name}`),
-    ...Object.keys(THREADS).map(bundleOf),
-    SERVICE_THREAD,
-    'dist/core/daemon/loader/library-hooks.js',
-    `${THREAD_MODULES}/source-hooks.js`,
+    ...[...Object.keys(THREADS), SERVICE_THREAD].map(bundleOf),
     ...readdirSync(PAGE).map((name) => `${PAGE}/${name}`),
     ...filesOfPlugins().filter((file) => file.endsWith('/page.js')),
     ...['chorale.node', 'chorale-subreaper'].map((name) => `native/build/Release/${name}`),
@@ -226,8 +219,6 @@ async function bundleExports(shared, { outputs }) {
     `const { ${all.map((name, at) => `${name}: _${at}`).join()} } = globalThis[Symbol.for('chorale.library')]('${file}');
     export { ${all.map((name, at) => `_${at} as ${name}`).join()} };`,
   ]);
-  // These hooks run on a thread of their own.
-  sources.push([FRESH_HOOKS, (await bundleModule(FRESH_HOOKS, { write: false })).outputFiles[0].text]);
   const files = { ...EXPORTS, 'import-meta-resolve': resolver, acorn: lexer };
   writeFileSync(`${BUNDLE}/libraries.json`, JSON.stringify({ files, sources: Object.fromEntries(sources) }));
   return used;
@@ -264,12 +255,12 @@ async function bundleServiceThread(shared) {
     import '${relative(BUNDLE, THREAD_MODULES)}/main.js';
     export const shared = table, libraries = { '${sdk}': sdk };`;
   await bundleScript('service', without(new Set([HELD_FILES]), new Set()), { stdin: { contents, resolveDir: BUNDLE } });
-  await bundleEntry(`${THREAD_MODULES}/start.js`, SERVICE_THREAD, [], { ignoreAnnotations: true });
+  await bundleEntry(SERVICE_THREAD, [], { ignoreAnnotations: true });
 }
 
 /** Writes a CommonJS bundle that needs no other file. It takes the daemon's held files from its `module`. */
-async function bundleEntry(main, outfile, modules, options) {
-  const folder = dirname(outfile);
+async function bundleEntry(main, modules, options) {
+  const folder = dirname(main);
   const imports = modules.map((file, at) => `import * as bundled${at} from './${relative(dirname(main), file)}';`);
   const rows = modules.map((file, at) => `[new URL('${relative(folder, file)}', bundleUrl).href, bundled${at}]`);
   const additions = {
@@ -287,7 +278,7 @@ var importModule = (url) => Promise.resolve().then(() => bundledModules.get(new 
     ...options,
     entryPoints: [main],
     format: 'cjs',
-    outfile,
+    outfile: bundleOf(main),
     banner: { js: banner },
     plugins: [withoutImportMeta(folder, transform)],
   });

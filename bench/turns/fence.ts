@@ -1,8 +1,8 @@
-import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { Operations as Fence } from '../../plugins/fence/protocol.js';
 import type { FencedBy } from '../../plugins/fence/domain/state.js';
 import type { FenceStatus } from '../../plugins/fence/status.js';
@@ -10,14 +10,13 @@ import type { Caller } from './caller.js';
 import type { Rig } from './rig.js';
 import { AT_ONCE, fill, row, until, type Scenario } from './row.js';
 
-/** fence_node's report that it has fenced n2. Node.js 20 cannot connect to an abstract address without padding. */
-const REPORT_EXTERNAL = String.raw`
-import socket, struct, sys
-for _ in range(${AT_ONCE}):
-    with socket.socket(socket.AF_UNIX) as s:
-        s.connect('\0' + sys.argv[1])
-        s.sendall(struct.pack('8i256s', 0x0fe11ced, 0x10001, 4, 0, 288, 0, 0, 0, b'n2'))
-`;
+/** Sends fence_node's report that it has fenced n2 to an abstract socket. */
+async function reportExternal(name: string): Promise<void> {
+  const report = Buffer.alloc(288);
+  new Int32Array(report.buffer).set([0x0fe11ced, 0x10001, 4, 0, report.length]);
+  report.write('n2', 32);
+  await once(connect(`\0${name}`).end(report).resume(), 'close');
+}
 
 /** The element of cluster.conf for a device whose agent switches nothing. */
 export function fenceDevice(directory: string, exitCode: number): string {
@@ -63,7 +62,7 @@ export const fence: Scenario = {
       }),
       row('external; 300 reports of fence_node', async (rig) => {
         await joinAndFail(rig);
-        await promisify(execFile)('python3', ['-c', REPORT_EXTERNAL, join(rig.homeOf(1), 'fenced_sock')]);
+        for (let count = 0; count < AT_ONCE; count++) await reportExternal(join(rig.homeOf(1), 'fenced_sock'));
         await fencedBy('external');
       }),
     ];

@@ -1,5 +1,5 @@
 export interface ListenOptions {
-  /** A file, or `@name` for an abstract name. */
+  /** A file, or `@name` for an abstract address, which is exactly as long as the name. */
   readonly path: string;
   /** Every user may connect. Missing: only the daemon's user and root. An abstract name is open to all: use `identify`. */
   readonly everybody?: boolean;
@@ -7,10 +7,10 @@ export interface ListenOptions {
   readonly mode?: number;
   /** Finds out the user of each connection, for `peerUserOf`. */
   readonly identify?: boolean;
+  /** @deprecated It has no effect: an abstract address is never padded. */
+  readonly exactLength?: boolean;
   /** Creates the file's directory if it is missing. */
   readonly createDirectory?: boolean;
-  /** The abstract address is exactly as long as its name, as in most C programs. Otherwise Node.js decides: version 20 pads it. */
-  readonly exactLength?: boolean;
   /** A file that is locked while the socket listens, for programs that take that as the sign of a running server. */
   readonly lockFile?: string;
   /** The path is a FIFO for the daemon's user and root. What programs write to it is `received` from connection 0. */

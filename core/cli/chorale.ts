@@ -1,8 +1,9 @@
 #!/usr/bin/env node
+import './node-version.js';
 import { basename } from 'node:path';
-import { HAS_BUNDLES, runBundle } from '../daemon/loader/load.js';
 import type * as Main from './main.js';
 
+const { HAS_BUNDLES, runBundle } = await import('../daemon/loader/load.js');
 const { argv } = process;
 /** A link named corosync-notifyd runs `chorale notify`. */
 const args = [...(basename(argv[1]!) === 'corosync-notifyd' ? ['notify'] : []), ...argv.slice(2)];

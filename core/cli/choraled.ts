@@ -1,8 +1,9 @@
 #!/usr/bin/env node
-import { loadEntries } from '../roles/load-entries.js';
-import { setV8Flags } from '../daemon/process/v8-flags.js';
+import './node-version.js';
 
-// First, because loading the daemon grows the heap.
+const { loadEntries } = await import('../roles/load-entries.js');
+const { setV8Flags } = await import('../daemon/process/v8-flags.js');
+// Before the daemon is loaded, because that grows the heap.
 setV8Flags();
 const { main } = await (await loadEntries()).daemon();
 process.exit(await main(process.argv.slice(2)));

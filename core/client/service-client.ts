@@ -1,4 +1,3 @@
-import { deferred } from '../base/deferred.js';
 import type { Clock } from '../base/clock.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { lostConnection } from './protocol/connection-errors.js';
@@ -246,7 +245,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
 
   /** Waits for an event, or for the end of the connection. Back-pressure is suspended meanwhile, so that the event can arrive. */
   protected await<T>(): Awaited<T> {
-    const { promise, resolve, reject } = deferred<T>();
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
     const cancel = (): boolean => {
       const wasPending = this.awaited.delete(reject);
       this.updateBackPressure();

@@ -316,7 +316,11 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   peerUser(fd: number): number | undefined;
   /** @internal The same with the process and its groups (SO_PEERGROUPS), as they were when it connected. */
   socketPeer(fd: number): { pid: number; uid: number; gid: number; groups: number[] } | undefined;
-  /** The descriptor of a stream socket whose abstract address is exactly as long as the name. */
+  /**
+   * The descriptor of a stream socket whose abstract address is exactly as long as the name.
+   *
+   * @deprecated `listen` of node:net binds the same address.
+   */
   bindAbstract(name: string): number;
   /** Creates a FIFO with mode 0600. */
   makeFifo(path: string): void;

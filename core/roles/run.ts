@@ -11,7 +11,6 @@ import { runningHost, startingHost } from '../daemon/config/running-host.js';
 import { sourceOf } from '../daemon/config/sources/choose.js';
 import { withStateDir } from '../daemon/config/system.js';
 import { CONSOLE_TO_LOG } from '../features/coordination/daemon/threads/messages.js';
-import { optimizeEarly } from '../daemon/loader/early-optimization.js';
 import { lockPidFile } from '../daemon/process/pid-file.js';
 import { StartError } from '../host/contract/errors.js';
 import { onUncaughtError } from '../host/loading/stray-errors.js';
@@ -133,7 +132,7 @@ class DaemonProcess {
     const { isLatencyCritical } = call.role;
     const { plainPriority } = this.options;
     const system = { ...config.system, ...(plainPriority && { schedRr: false }) };
-    if (isLatencyCritical && raisePriority({ ...config, system }, native, log)) optimizeEarly();
+    if (isLatencyCritical) raisePriority({ ...config, system }, native, log);
     const daemon = await createDaemonNode({
       config,
       logging,

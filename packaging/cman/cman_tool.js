@@ -1,4 +1,5 @@
 #!/usr/bin/env node
-import { main } from '../../dist/plugins/cman/cli/tools/main.bundle.js';
+import '../../dist/core/cli/node-version.js';
 
+const { main } = await import('../../dist/plugins/cman/cli/tools/main.bundle.js');
 await main('cman_tool');

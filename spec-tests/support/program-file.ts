@@ -11,8 +11,7 @@ const SOURCES = pathToFileURL(join(CHECKOUT, 'spec-tests/support/sources.mjs')).
 
 // Mocha's configuration uses these two modules too, so they are CommonJS and not part of the build.
 const require = createRequire(CHECKOUT);
-export const { COMPILER_OPTIONS, HEAP_OPTIONS } = require('./spec-tests/support/v8-options.cjs') as {
-  COMPILER_OPTIONS: string[];
+export const { HEAP_OPTIONS } = require('./spec-tests/support/v8-options.cjs') as {
   HEAP_OPTIONS: string[];
 };
 const stamp = require('./packaging/build/stamp.cjs') as { isBuildCurrent(root: string): boolean };

@@ -62,7 +62,7 @@ function compile(file, sourcemap) {
   return transformSync(readFileSync(new URL(file), 'utf8'), {
     loader: 'ts',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     sourcefile: fileURLToPath(file),
     sourcemap,
     tsconfigRaw: { compilerOptions },

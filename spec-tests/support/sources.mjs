@@ -1,11 +1,9 @@
 /** `node --import ./spec-tests/support/sources.mjs`: sources of the project are imported as they are, from their build where that is new. */
-import module, { SourceMap } from 'node:module';
+import { SourceMap, registerHooks } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { load, mapOf, resolve } from './sources-hooks.mjs';
 
-// Since Node.js 22.15, hooks need no thread. They then also see `require`, with which Mocha loads a test file.
-if (module.registerHooks) module.registerHooks({ resolve, load });
-else module.register('./sources-hooks.mjs', import.meta.url);
+registerHooks({ resolve, load });
 
 const POSITION = /(file:\/\/[^\s?#]+\.ts)(?:[?#]\S*?)?:(\d+):(\d+)/g;
 const maps = new Map();

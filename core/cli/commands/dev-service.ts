@@ -86,9 +86,9 @@ async function fromFiles(
   try {
     await output.refresh();
   } catch (error) {
-    // Newer versions of Node.js run most TypeScript themselves, without esbuild and also with native addons.
+    // Node.js runs most TypeScript itself, without esbuild and also with native addons.
     return load(modules(file)).catch((second: unknown) => {
-      throw Reflect.get(process.features, 'typescript') ? failed(`${messageOf(error)}\n${messageOf(second)}`) : error;
+      throw failed(`${messageOf(error)}\n${messageOf(second)}`);
     });
   }
   return load(output);

@@ -28,7 +28,7 @@ export const offlineFamily: CommandFamily = (program, { io, finish }) => {
       const good = await io.demo({ plain: plain === true, ...numbers });
       if (!good) finish(CommandExit.FAILED);
     });
-  // A replayed plugin may keep the event loop alive. On Node.js 20, the thread of its module hooks sometimes does too.
+  // A replayed plugin may keep the event loop alive.
   exitAfterAction(program.command('replay'))
     .summary('replay a flight recorder file')
     .description(

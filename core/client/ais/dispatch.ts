@@ -1,4 +1,3 @@
-import { deferred, type Deferred } from '../../base/deferred.js';
 import { SaError } from '../protocol/ais/error.js';
 
 /** SaDispatchFlagsT. */
@@ -45,7 +44,7 @@ export interface QueueOptions {
  */
 export class CallbackQueue implements SelectionObject {
   private readonly pending: Pending[] = [];
-  private change: Deferred<boolean> | undefined;
+  private change: PromiseWithResolvers<boolean> | undefined;
   private ended = false;
   private failure: SaError | undefined;
   private scheduled = false;
@@ -63,7 +62,7 @@ export class CallbackQueue implements SelectionObject {
     while (!this.readable) {
       if (this.failure !== undefined) throw this.failure;
       if (this.ended) return false;
-      await (this.change ??= deferred()).promise;
+      await (this.change ??= Promise.withResolvers()).promise;
     }
     return true;
   }

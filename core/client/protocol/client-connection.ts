@@ -1,4 +1,3 @@
-import { deferred, type Deferred } from '../../base/deferred.js';
 import { toBytes, type Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import { Fifo } from '../../base/fifo.js';
@@ -56,11 +55,11 @@ export class ClientConnection implements ServiceConnection {
   private outstanding: Waiting | undefined;
   private wireFull = false;
   /** The promise shared by all callers that wait for the wire. */
-  private goingOut: Deferred<void> | undefined;
+  private goingOut: PromiseWithResolvers<void> | undefined;
   /** Counts the messages that the wire has got from the queue. */
   private dequeued = 0;
   /** The callers of `sent`, each with the value of `dequeued` that includes its last message. */
-  private readonly senders = new Fifo<Deferred<void> & { readonly until: number }>();
+  private readonly senders = new Fifo<PromiseWithResolvers<void> & { readonly until: number }>();
   private end: { reason: Error | undefined } | undefined;
   private readonly writableWaiters: { resolve: () => void; reject: (reason: Error) => void }[] = [];
   private eventListener: ((message: Uint8Array) => void) | undefined;
@@ -109,13 +108,13 @@ export class ClientConnection implements ServiceConnection {
 
   goesOut(): Promise<void> | undefined {
     if (!this.wireFull || this.end !== undefined) return undefined;
-    return (this.goingOut ??= deferred()).promise;
+    return (this.goingOut ??= Promise.withResolvers()).promise;
   }
 
   /** @internal */
   sent(): Promise<void> | undefined {
     if (this.waiting.length === 0 && this.wire?.isHolding !== true) return undefined;
-    const sender: Deferred<void> = deferred();
+    const sender: PromiseWithResolvers<void> = Promise.withResolvers();
     this.senders.push({ ...sender, until: this.dequeued + this.waiting.length });
     return sender.promise;
   }

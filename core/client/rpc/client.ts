@@ -1,6 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import { deferred, type Deferred } from '../../base/deferred.js';
 import { daemonBindings } from '../ais/daemon-bindings.js';
 import type { LibraryBindings } from '../ais/library.js';
 import type { ConnectOptions } from '../connect.js';
@@ -52,7 +51,7 @@ export abstract class RpcClient implements Disposable {
   readonly #subscriptions = new Map<number, Subscription>();
   readonly #fullStreams = new Set<unknown>();
   /** Until the first connection. */
-  #opening: Deferred<void> | undefined = deferred();
+  #opening: PromiseWithResolvers<void> | undefined = Promise.withResolvers();
   #refusal: SaError | undefined;
   #isClosed = false;
 
@@ -119,7 +118,7 @@ export abstract class RpcClient implements Disposable {
     // An event does not say for which request it is.
     if (this.#subscriptions.has(rpc.id))
       throw new ClusterError('INVALID_ARGUMENT', `this client has a stream of ${rpc.name}: end it, or connect another`);
-    const accepted = deferred();
+    const accepted: PromiseWithResolvers<void> = Promise.withResolvers();
     let attempt = new AbortController();
     let isAccepted = false;
     const stream = new EventStream<E>(

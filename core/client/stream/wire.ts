@@ -1,5 +1,4 @@
 import { connect, type Socket } from 'node:net';
-import { deferred } from '../../base/deferred.js';
 import { CsError } from '../../base/errors.js';
 import { lostConnection } from '../protocol/connection-errors.js';
 import { processId } from '../../platform/namespaces.js';
@@ -27,8 +26,8 @@ export class StreamWire implements Wire {
   readonly maxBytes = MAX_CLIENT_MESSAGE_BYTES;
   private readonly socket: Socket;
   private readonly input = new FrameReader();
-  private readonly greeted = deferred<Greeting>();
-  private readonly opened = deferred<ServiceConnection>();
+  private readonly greeted = Promise.withResolvers<Greeting>();
+  private readonly opened = Promise.withResolvers<ServiceConnection>();
   private readonly timer: NodeJS.Timeout;
   private expected: Expected = EXPECTED.greeting;
   private connection: ClientConnection | undefined;

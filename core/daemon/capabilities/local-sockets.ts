@@ -84,14 +84,15 @@ class LocalSocket implements ListeningSocket {
   private begin(): void {
     // The engine may have stopped between two attempts.
     if (this.isClosed) return;
-    const { path, everybody = false, exactLength = false, lockFile } = this.options;
+    const { path, everybody = false, lockFile } = this.options;
     const isAbstract = path.startsWith('@');
     const name = isAbstract ? `\0${path.slice(1)}` : path;
+    // Node.js refuses a mode for an abstract name.
+    const isOpen = everybody && !isAbstract;
     if (this.options.createDirectory === true) createDirectoryOf(path);
     try {
       if (lockFile !== undefined) this.unlock ??= holdLockFile(lockFile);
-      if (isAbstract && exactLength) this.server.listen({ fd: loadNative().bindAbstract(path.slice(1)) });
-      else this.server.listen({ path: name, readableAll: everybody, writableAll: everybody });
+      this.server.listen({ path: name, readableAll: isOpen, writableAll: isOpen });
     } catch (error) {
       process.nextTick(() => this.port.emit({ kind: 'failed', why: messageOf(error) }));
     }

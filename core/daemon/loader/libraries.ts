@@ -1,41 +1,43 @@
 /** Gives the code of users the libraries of the running release, from the bundle `libraries` and not from the package's modules. */
-import { readFileSync } from 'node:fs';
-import module from 'node:module';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { registerHooks } from 'node:module';
+import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { heldPath } from '../../platform/held-files.js';
 import { packageFolder } from '../../platform/package-folder.js';
 import { isPackageReplaced } from './hold-package.js';
-import { initialize, libraryOf, load, resolve, type Libraries } from './library-hooks.js';
-import { inBundleFolder, loadLibrary } from './load.js';
+import { inBundleFolder } from './load.js';
 
-export interface Loader {
-  /** Since Node.js 22.15. */
-  registerHooks?(hooks: object): void;
-  _resolveFilename(request: string, parent?: { filename?: string }, ...rest: unknown[]): string;
-  readonly _cache: Record<string, unknown>;
+interface Libraries {
+  /** The files by specifier, relative to the package's directory. */
+  readonly files: Readonly<Record<string, string>>;
+  /** By file: a module that stands for it. */
+  readonly sources: Readonly<Record<string, string>>;
 }
 
-const loader = module as unknown as Loader;
 let isServing = false;
-
-/** The URL by which `module.register` gets a module of hooks. A file would be read through libuv's thread pool, and may be gone. */
-export function hooksUrl(file: URL): string {
-  return `data:text/javascript;base64,${readFileSync(heldPath(fileURLToPath(file)), 'base64')}`;
-}
 
 /** From now on, this thread's `import` and `require` get the libraries from the bundle. */
 export function serveLibraries(): void {
   if (isServing) return;
   isServing = true;
-  const table = JSON.parse(readFileSync(heldPath(inBundleFolder('libraries.json')), 'utf8')) as Libraries;
-  const data = { ...table, folder: pathToFileURL(packageFolder()).href };
-  initialize(data);
-  if (loader.registerHooks !== undefined) loader.registerHooks({ resolve, load });
-  else module.register(hooksUrl(new URL('./library-hooks.js', import.meta.url)), { data });
-  // The hooks of Node.js 20 do not see `require`.
-  const find = loader._resolveFilename.bind(loader);
-  loader._resolveFilename = (request, parent, ...rest) =>
-    requiredLibrary(request, parent?.filename) ?? find(request, parent, ...rest);
+  const { files, sources } = JSON.parse(readFileSync(heldPath(inBundleFolder('libraries.json')), 'utf8')) as Libraries;
+  const folder = pathToFileURL(packageFolder()).href;
+  const sourceOf = (url: string): string | undefined =>
+    url.startsWith(folder) ? sources[url.slice(folder.length)] : undefined;
+  registerHooks({
+    resolve(specifier, context, next) {
+      const { parentURL } = context;
+      const isLibrary = Object.hasOwn(files, specifier) && !hasOtherCopy(specifier, parentURL);
+      const isPath = /^(\.\.?\/|file:)/.test(specifier) && URL.canParse(specifier, parentURL);
+      const url = isLibrary ? folder + files[specifier] : isPath ? new URL(specifier, parentURL).href : '';
+      return sourceOf(url) === undefined ? next(specifier, context) : { url, format: 'module', shortCircuit: true };
+    },
+    load(url, context, next) {
+      const source = sourceOf(url);
+      return source === undefined ? next(url, context) : { format: 'module', source, shortCircuit: true };
+    },
+  });
 }
 
 /** The node's own thread shares the package's modules with its plugins for as long as they are there, because hooks slow down every import. */
@@ -43,15 +45,16 @@ export function serveLibrariesIfReplaced(): void {
   if (isPackageReplaced()) serveLibraries();
 }
 
-/** Puts a library into the cache of `require`, and returns its name there. */
-export function requiredLibrary(request: string, importer?: string): string | undefined {
-  const library = libraryOf(request, importer);
-  if (library === undefined) return undefined;
-  const filename = packageFolder() + library;
-  loader._cache[filename] ??= Object.assign(new module(filename), {
-    filename,
-    exports: loadLibrary(library),
-    loaded: true,
-  });
-  return filename;
+/** Whether the importer has its own copy of the library's package. */
+function hasOtherCopy(specifier: string, parentUrl: string | undefined): boolean {
+  if (!parentUrl?.startsWith('file:')) return false;
+  const [importer, folder] = [fileURLToPath(parentUrl), packageFolder()];
+  const copy = importer.startsWith(`${folder}dist/`) ? undefined : installedAbove(importer, specifier.split('/')[0]!);
+  return copy !== undefined && `${copy}/` !== folder;
+}
+
+function installedAbove(path: string, name: string): string | undefined {
+  const [parent, candidate] = [dirname(path), join(dirname(path), 'node_modules', name)];
+  if (existsSync(candidate)) return realpathSync(candidate);
+  return parent === path ? undefined : installedAbove(parent, name);
 }

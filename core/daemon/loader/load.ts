@@ -3,7 +3,6 @@ import type { Script } from 'node:vm';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { isReplaced } from '../../platform/held-files.js';
 import { compileScript, writeCodeCache } from './code-cache.js';
-import { withDefaultThreshold } from './early-optimization.js';
 
 /** A program's CommonJS bundle contains this module too, and has no URL. */
 export const HAS_BUNDLES = !String(import.meta.url).endsWith('.ts');
@@ -44,11 +43,7 @@ export function runBundle<Exports>(
 ): Exports {
   const file = bundleFile(name);
   const renew = mayWriteCache(file) ? () => cacheBundle(name) : undefined;
-  const compile = (): Script => compileScript(file, renew);
-  // A command never changes the threshold, and starts sooner without node:worker_threads.
-  const bundle = (
-    name === 'commands' ? compile() : withDefaultThreshold(compile)
-  ).runInThisContext() as Bundle<Exports>;
+  const bundle = compileScript(file, renew).runInThisContext() as Bundle<Exports>;
   const require = createRequire(file);
   // The reload of a plugin evicts changed packages from the cache of `require`.
   const modules = { ...shared };
@@ -64,9 +59,6 @@ export function offerLibraries(shared: Modules, loaded: Modules = {}): void {
   const load = (file: string): object => loaded[file] ?? (bundle ??= runBundle('libraries', shared))!.default[file]!();
   Object.defineProperty(globalThis, LIBRARY, { value: load, configurable: true });
 }
-
-export const loadLibrary = (file: string): object =>
-  (Reflect.get(globalThis, LIBRARY) as (file: string) => object)(file);
 
 /** Loads the modules that the daemon shares with plugins, and offers the libraries that use them. */
 export async function loadShared(): Promise<Modules> {

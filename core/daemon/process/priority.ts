@@ -20,15 +20,14 @@ const RUNTIME_SHARE = 0.95;
 
 /**
  * Sets the configured priority and locks memory, so that other load on the machine delays the token as little as possible. A step that
- * is not permitted is logged with its remedy, and the daemon runs without it. Returns whether the ring has real-time priority
- * and V8's compiler has not.
+ * is not permitted is logged with its remedy, and the daemon runs without it.
  */
 export function raisePriority(
   { system, totem }: { system: SystemConfig; totem: Pick<TotemConfig, 'hostTimeoutMs' | 'tokenMs'> },
   native: PriorityCalls,
   log: Logger,
   group: OwnGroup = new ControlGroup(),
-): boolean {
+): void {
   if (system.moveToRootCgroup === 'yes') leaveGroup(group, log);
   const maxPauseMs = PAUSE_SHARE * (totem.hostTimeoutMs || totem.tokenMs);
   const isRealTime =
@@ -38,18 +37,16 @@ export function raisePriority(
   } else if (system.priority !== undefined) {
     setNice(niceValue(system.priority), native, log);
   }
-  const isAboveCompiler = (system.schedRr || system.priority !== undefined) && lowerBackgroundThreads(native, log);
+  if (system.schedRr || system.priority !== undefined) lowerBackgroundThreads(native, log);
   lockMemory(native, log);
-  return isRealTime && isAboveCompiler;
 }
 
 /** At the ring's priority, V8's compiler and the plugins' work in libuv's pool would keep the ring and its clients from the CPUs. */
-function lowerBackgroundThreads(native: PriorityCalls, log: Logger): boolean {
+function lowerBackgroundThreads(native: PriorityCalls, log: Logger): void {
   try {
-    return native.lowerBackgroundThreads();
+    native.lowerBackgroundThreads();
   } catch (error) {
     log.log('info', `The background threads of Node.js keep the daemon's priority: ${messageOf(error)}`);
-    return false;
   }
 }
 

@@ -23,7 +23,7 @@ const BUILT_IN = [
   'zlib',
 ];
 
-/** Call this early, while the heap is small. Node.js 20 to 26 honor these flags at run time. */
+/** Call this early, while the heap is small. Node.js 26 honors these flags at run time. */
 export function setV8Flags(): void {
   for (const name of BUILT_IN) process.getBuiltinModule(name);
   growNewSpace();
@@ -46,8 +46,7 @@ export function setV8Flags(): void {
  * disconnect, and cost a warm daemon about a second of compilation.
  */
 function detachFirstBuffer(): void {
-  const buffer = new ArrayBuffer(0);
-  structuredClone(buffer, { transfer: [buffer] });
+  new ArrayBuffer(0).transfer();
 }
 
 /** The workers of a daemon cannot grow their new space either, and one that stays at 2 MiB collects garbage a quarter of its time. */
@@ -82,8 +81,7 @@ function keepNewSpaceFixed(worker: Worker): void {
     clearInterval(timer);
     fixNewSpace();
   };
-  // A worker may start a thread for its module hooks before its first message.
-  worker.once('online', finish).once('exit', finish).once('message', fixNewSpace);
+  worker.once('online', finish).once('exit', finish);
 }
 
 function newSpace(): number {

@@ -1,13 +1,9 @@
 import { realpathSync } from 'node:fs';
-import module, { createRequire, type ResolveFnOutput, type ResolveHookContext } from 'node:module';
+import module, { createRequire, registerHooks } from 'node:module';
 import { dirname, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { attempt } from '../../base/errors.js';
 import { changedMs, findUp, freshUrl, markedUrl, ownContext, packageFolder, type FreshRules } from './fresh-url.js';
-
-type Resolve = (specifier: string, context: ResolveHookContext) => ResolveFnOutput;
-/** `module.registerHooks`, since Node 22.15. */
-type RegisterHooks = (hooks: { resolve(...all: [...Parameters<Resolve>, Resolve]): ResolveFnOutput }) => void;
 
 type Exports = Record<string, unknown>;
 type CommonJs = NodeJS.Dict<NodeJS.Module>;
@@ -32,7 +28,7 @@ let imports = 0;
 /** Imports a file through the module cache. */
 export async function importOnce(url: string): Promise<Exports> {
   rules ??= { ownCode: ownCode(), sinceMs: Date.now() };
-  // On Node.js 20 the hooks cost a thread, so only a plugin that may need them gets them.
+  // The hooks slow down every import, so only a plugin that may need them gets them.
   if (url.startsWith('file:') && !findsChorale(url)) markModules(rules);
   return (await import(url)) as Exports;
 }
@@ -76,11 +72,6 @@ function findsChorale(url: string): boolean {
 function markModules(data: FreshRules): void {
   if (isMarking) return;
   isMarking = true;
-  const { registerHooks } = module as unknown as { readonly registerHooks?: RegisterHooks };
-  if (registerHooks === undefined) {
-    module.register('./fresh-hooks.js', import.meta.url, { data });
-    return;
-  }
   registerHooks({
     resolve(specifier, context, nextResolve) {
       try {

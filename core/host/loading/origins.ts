@@ -3,7 +3,7 @@
  * no frame of the caller, and a thrown string has none at all. So each promise, timer and other resource of Node.js is marked with
  * the origin of the code that creates it.
  *
- * AsyncLocalStorage does the same, but on Node.js 24 it allocates for every call, and it loses its store when a microtask throws.
+ * AsyncLocalStorage does the same, but it allocates for every call, and it loses its store when a microtask throws.
  */
 import { createHook, executionAsyncResource, type AsyncResource } from 'node:async_hooks';
 import type { CallWatch } from '../turns/call-watch.js';

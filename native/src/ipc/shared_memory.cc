@@ -165,34 +165,16 @@ class SharedMemory : public Wrapped<SharedMemory> {
     }
     Napi::ArrayBuffer buffer = Share(env, mapping_);
     buffer_ = Napi::Weak(buffer);
-    // The bytes are not JavaScript memory. Counting them would trigger a full garbage collection every few connections.
-    // Node.js 24 and later would abort at exit, when they detach a buffer that is still open before any hook could restore the count.
-    const uint32_t major = Napi::VersionManagement::GetNodeVersion(env)->major;
-    if (major < 23) {
-      uncounted_ = static_cast<int64_t>(mapping_->bytes());
-      Napi::MemoryManagement::AdjustExternalMemory(env, -uncounted_);
-    }
     Napi::Object self = info.This().As<Napi::Object>();
     self.Set("buffer", buffer);
     self.Set("place", mapping_->place());
   }
 
-  ~SharedMemory() override { RestoreCount(); }
-
  private:
-  /** V8 subtracts the buffer's size when it detaches or frees it. */
-  void RestoreCount() {
-    if (uncounted_ == 0) return;
-    int64_t total = 0;
-    napi_adjust_external_memory(Env(), uncounted_, &total);
-    uncounted_ = 0;
-  }
-
   void Close() {
     if (!mapping_) return;
     // Detaching empties the buffer for its remaining holders. The file is unmapped with the last native reference.
     Napi::ArrayBuffer buffer = buffer_.Value();
-    RestoreCount();
     if (!buffer.IsEmpty()) buffer.Detach();
     buffer_.Reset();
     mapping_.reset();
@@ -220,8 +202,6 @@ class SharedMemory : public Wrapped<SharedMemory> {
 
   std::shared_ptr<SharedMapping> mapping_;
   Napi::Reference<Napi::ArrayBuffer> buffer_;
-  /** The bytes that were taken off V8's count of external memory. */
-  int64_t uncounted_ = 0;
 };
 
 std::shared_ptr<SharedMapping> MappingArgument(Napi::Value value) { return SharedMemory::Of(value, "A SharedMemory is required.").mapping_; }

@@ -55,7 +55,6 @@ export class FencedTools {
   private listen(options: ListenOptions, answer: (request: Request, uid?: number) => Uint8Array | undefined): void {
     const socket = listenForRequests(this.uses.sockets, {
       ...options,
-      exactLength: true,
       identify: true,
       isPrivileged: (uid) => uid === 0,
       failed: (why) => {

@@ -54,7 +54,7 @@ describe('sockets of service engines', () => {
 
   for (const name of ['a file', 'an abstract name']) {
     it(`talk with programs over ${name}`, async () => {
-      const options = { path: name === 'a file' ? path : `@chorale-test-${process.pid}` };
+      const options = { path: name === 'a file' ? path : `@chorale-test-${process.pid}`, everybody: true };
       const { socket, next } = listen(options);
       await next('listening');
       const { client, seen } = program(options.path.replace('@', '\0'));

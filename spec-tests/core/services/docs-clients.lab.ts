@@ -65,7 +65,7 @@ describe('docs/reference/libraries/clients.md', () => {
     it(`shows what the example of ${name} prints`, async () => {
       const file = join(ROOT, `.docs-${process.pid}-${name.replace(/\W/g, '-')}.mjs`);
       // As a user's program does, it imports the clients from dist/.
-      writeFileSync(file, (await transform(program, { loader: 'ts', target: 'node20' })).code);
+      writeFileSync(file, (await transform(program, { loader: 'ts', target: 'node26' })).code);
       try {
         const env = { ...process.env, CHORALE_RUN_DIR: directory, NO_COLOR: '1' };
         const { stdout } = await run(process.execPath, [file], { cwd: ROOT, env, timeout: 60_000 });

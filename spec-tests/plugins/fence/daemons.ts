@@ -65,7 +65,7 @@ case $input in *action=reboot*) echo "$input" >${directory}/switched ;; esac
   writeFileSync(join(directory, 'agent'), script, { mode: 0o755 });
 }
 
-/** Asks for the member count and tests the lock, as fence_tool does. Node.js 20 can do neither: it pads abstract names. */
+/** Asks for the member count and tests the lock, as fence_tool does. Node.js has no call for such a lock. */
 export async function fencedQuery(name: string, lockFile: string): Promise<string> {
   const script = `
 import fcntl, socket, struct, sys

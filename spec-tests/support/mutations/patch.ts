@@ -32,7 +32,7 @@ export function patchModule(mutation: ListedMutation): PatchedModule {
   const { code } = transformSync(mutatedSource(mutation), {
     sourcefile: `a mutation of ${mutation.file}`,
     loader: 'ts',
-    target: 'es2022',
+    target: 'node26',
     tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true, experimentalDecorators: true } },
   });
   const loaded = programFile(fileURLToPath(new URL(mutation.file, root))).at(-1)!;

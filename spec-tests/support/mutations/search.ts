@@ -3,7 +3,7 @@ import { getPriority, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { range } from '../effort.js';
 import { limitCpu } from '../sim/command/cpu-limit.js';
-import { COMPILER_OPTIONS, HEAP_OPTIONS, programFile } from '../../support/program-file.js';
+import { HEAP_OPTIONS, programFile } from '../../support/program-file.js';
 import { ASSERTION, nameOf, type ListedMutation } from './mutation.js';
 import { Overlay } from './overlay.js';
 import { patchModule } from './patch.js';
@@ -58,7 +58,7 @@ class Worker {
   private start(): ChildProcess {
     const program = programFile(fileURLToPath(new URL('./worker.ts', import.meta.url)));
     const command = this.overlay?.argumentsFor(program) ?? program;
-    const child = fork(command.pop()!, { execArgv: [...COMPILER_OPTIONS, ...HEAP_OPTIONS, ...command] });
+    const child = fork(command.pop()!, { execArgv: [...HEAP_OPTIONS, ...command] });
     // The search shares its CPUs with other work.
     setPriority(child.pid!, Math.max(10, getPriority()));
     return child;

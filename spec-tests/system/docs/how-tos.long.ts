@@ -63,7 +63,7 @@ describe('how-tos, by the commands of their pages', function () {
     expect(await hosts.exec(1, `cd /mnt && ${install}`)).to.include('drain && systemctl restart choraled');
     expect(await hosts.exec(1, 'systemctl show --property MainPID choraled'), 'the running daemon').to.equal(pid);
     const [commands] = blocksOf('guides/operators/upgrade.md', 'Upgrading a node');
-    await hosts.follow(1, commands!);
+    await hosts.follow(1, `${commands!.replace('./', '/mnt/')}\nsystemctl start pacemaker`);
     await hosts.untilShown(1, 'crm_mon -1', 'Online: [ n1 n2 n3 ]');
     await Promise.all(HOSTS.map((host) => hosts.exec(host, 'systemctl stop pacemaker')));
   });

@@ -1,4 +1,5 @@
 // @needs root systemd-nspawn nft /usr/lib/ocf/resource.d/heartbeat/IPaddr2
+import { rejects } from 'node:assert/strict';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
@@ -107,11 +108,16 @@ describe('a cluster in use, from the Debian package of the previous release, by 
     await hosts.close();
   });
 
+  it('refuses the new package while the old daemon runs', async () => {
+    await withoutInterruption(() => rejects(install(1, '/mnt'), /stop it before you install/));
+    expect(await hosts.exec(1, 'dpkg --audit && dpkg --verify chorale')).not.to.include('/usr/lib/chorale');
+  });
+
   it('is upgraded node by node, and shows the version of each', async () => {
-    const [restart] = blocksOf('guides/operators/upgrade.md', 'Upgrading a node');
+    const [check] = blocksOf('guides/operators/upgrade.md', 'Checking a node');
+    const [upgrade] = blocksOf('guides/operators/upgrade.md', 'Upgrading a node');
     for (const host of HOSTS) {
-      await install(host, '/mnt');
-      await hosts.follow(host, restart!);
+      await hosts.follow(host, `${check}\n${upgrade}`.replaceAll('./chorale_', '/mnt/chorale_'));
       await workloads.verify(HOSTS);
       expect(await hosts.exec(host, 'ls /var/lib/corosync'), 'the old directory').to.equal(`lock\nringid_${host}\n`);
       const { nodes } = JSON.parse(await hosts.exec(1, 'chorale status --json')) as { nodes: { version: string }[] };

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { generatePlan } from '../../support/sim/generate.js';
 import { readPlan, writePlan } from '../../support/sim/plan-file.js';
-import { COMPILER_OPTIONS, HEAP_OPTIONS, programFile } from '../../support/program-file.js';
+import { HEAP_OPTIONS, programFile } from '../../support/program-file.js';
 import { spawnSync } from '../../support/commands.js';
 
 const MAIN = new URL('../../support/sim/command/main.ts', import.meta.url).pathname;
-const PROGRAM = [...COMPILER_OPTIONS, ...HEAP_OPTIONS, ...programFile(MAIN)];
+const PROGRAM = [...HEAP_OPTIONS, ...programFile(MAIN)];
 
 function sim(...args: string[]): Promise<{ code: number; out: string; err: string }> {
   return new Promise((resolve) => {

@@ -78,7 +78,7 @@ async function build(esbuild: typeof Esbuild, file: string): Promise<Bundle> {
       metafile: true,
       platform: 'node',
       format: 'esm',
-      target: 'node20',
+      target: 'node26',
       logLevel: 'silent',
       // Otherwise the `name` of a class or function changes if it refers to itself, or if another module has the same.
       keepNames: true,

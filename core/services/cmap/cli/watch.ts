@@ -1,4 +1,3 @@
-import { deferred } from '../../../base/deferred.js';
 import type { CmapChange, CmapClient } from '../client/index.js';
 import type { Output } from '../../../client/command/context.js';
 import { show, type CountOption, type JsonOption } from '../../../client/command/options.js';
@@ -16,7 +15,7 @@ export async function watchKeys(
   output: Output,
   stop: AbortSignal,
 ): Promise<void> {
-  const { promise: over, resolve: end } = deferred();
+  const { promise: over, resolve: end }: PromiseWithResolvers<void> = Promise.withResolvers();
   let shown = 0;
   const changed = (change: CmapChange): void => {
     if (shown === options.count) return;

@@ -1,8 +1,7 @@
-// @needs root micromamba
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+// @needs root
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { inCheckout } from '../../../../bench/checkout.js';
@@ -23,15 +22,8 @@ const LARGE_HEAP = [
   inCheckout('spec-tests/core/daemon/priority/large-heap.mjs'),
 ];
 
-function nodeOf(version: number): string {
-  if (process.versions.node.startsWith(`${version}.`)) return process.execPath;
-  const folder = join(tmpdir(), `chorale-builds-node${version}`);
-  if (!existsSync(join(folder, 'bin/node'))) execFileSync(inCheckout('.ci/node'), [`${version}`, folder]);
-  return join(folder, 'bin/node');
-}
-
 /** Node 1 of three has the large heap. Returns its longest pause, and what the nodes have logged about their ring meanwhile. */
-async function run(node: string, choraled: string): Promise<{ pauseMs: number; alarms: string[] }> {
+async function run(choraled: string): Promise<{ pauseMs: number; alarms: string[] }> {
   const cluster = await TestCluster.make({ nodes: NODES.length, quorum: ['provider: corosync_votequorum'] });
   const loops: ChildProcess[] = [];
   try {
@@ -39,10 +31,14 @@ async function run(node: string, choraled: string): Promise<{ pauseMs: number; a
       cluster.configure(id, ['token: 5000', 'host_timeout: 400']);
       const file = cluster.configFile(id);
       writeFileSync(file, readFileSync(file, 'utf8').replace('sched_rr: no', 'sched_rr: yes'));
-      const child = spawn(node, [...(id === 1 ? LARGE_HEAP : []), choraled, '-f', ...cluster.daemonArguments(id)], {
-        env: { ...process.env, ...cluster.env },
-        stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
-      });
+      const child = spawn(
+        process.execPath,
+        [...(id === 1 ? LARGE_HEAP : []), choraled, '-f', ...cluster.daemonArguments(id)],
+        {
+          env: { ...process.env, ...cluster.env },
+          stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
+        },
+      );
       cluster.daemons.push(new TestDaemon(id, child as Running));
     }
     await Promise.all(cluster.daemons.map((daemon) => daemon.isWith(cluster, NODES)));
@@ -67,21 +63,16 @@ describe('a daemon with a heap of 1 GB beside eight busy loops @alone', function
   this.timeout(900_000);
   needsReleases(BASELINE);
 
-  for (const version of [20, 22, 24, 26]) {
-    it(`keeps its lease, and pauses no longer than the previous release, on Node.js ${version}`, async () => {
-      const node = nodeOf(version);
-      const [ours, theirs]: [number[], number[]] = [[], []];
-      // A longest pause varies by half between runs. Two equal builds fail five rounds once in 252 times.
-      while (ours.length < MAX_ROUNDS && Math.min(...ours) > Math.max(...theirs)) {
-        const { pauseMs, alarms } = await run(node, inCheckout('dist/core/cli/choraled.js'));
-        expect(alarms).to.deep.equal([]);
-        ours.push(pauseMs);
-        theirs.push((await run(node, releasedDaemon(BASELINE))).pauseMs);
-      }
-      console.log(
-        `Node.js ${version}, longest pauses in ms: ${ours.join(', ')}; previous release: ${theirs.join(', ')}`,
-      );
-      expect(Math.min(...ours)).to.be.at.most(Math.max(...theirs));
-    });
-  }
+  it('keeps its lease, and pauses no longer than the previous release', async () => {
+    const [ours, theirs]: [number[], number[]] = [[], []];
+    // A longest pause varies by half between runs. Two equal builds fail five rounds once in 252 times.
+    while (ours.length < MAX_ROUNDS && Math.min(...ours) > Math.max(...theirs)) {
+      const { pauseMs, alarms } = await run(inCheckout('dist/core/cli/choraled.js'));
+      expect(alarms).to.deep.equal([]);
+      ours.push(pauseMs);
+      theirs.push((await run(releasedDaemon(BASELINE))).pauseMs);
+    }
+    console.log(`Longest pauses in ms: ${ours.join(', ')}; previous release: ${theirs.join(', ')}`);
+    expect(Math.min(...ours)).to.be.at.most(Math.max(...theirs));
+  });
 });

@@ -32,7 +32,7 @@ export default {
   create: () => ({ ...service, priority: 10, version: 0, messages: [] }),
 };`;
 const SLOW_CHECK = `export default () => new Promise((done) => setTimeout(done, ${STEP_TIMEOUT_MS}, { errors: ['late fault'] }));`;
-/** As on a busy host, where Node.js 20 waits for another thread at each module. */
+/** As on a busy host. */
 const SLOW_IMPORT = `await new Promise((done) => setTimeout(done, ${STEP_TIMEOUT_MS + 1000})); throw new Error('late fault');`;
 
 const addressOf = (id: number): string => `127.0.36.${id}`;

@@ -1,7 +1,5 @@
-import { setFlagsFromString } from 'node:v8';
 import { Command, InvalidArgumentError } from 'commander';
 import { PREVIOUS_RELEASE } from '../../../system/released/releases.js';
-import { COMPILER_OPTIONS } from '../../../support/program-file.js';
 import { exploreWhole, wholeSettingOf } from '../../../system/whole/generator.js';
 import { settingOf } from './generator.js';
 import { SYNTAX, formatHistory, formatSetting, parseHistory, type History } from './history.js';
@@ -19,8 +17,6 @@ interface Options {
 }
 
 const PROGRESS_EVERY = 100;
-
-for (const option of COMPILER_OPTIONS) setFlagsFromString(option);
 
 await new Command('search')
   .description('Checks the promises of fencing in random histories, or in the given ones.')

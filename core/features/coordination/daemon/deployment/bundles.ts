@@ -2,7 +2,7 @@ import type { DeployedBundle } from '../../../../client/protocol/deployment.js';
 import type { Outline, Thread, ThreadListener, ThreadedCode } from '../../defined/thread.js';
 import { firstImport, workerLimits } from '../threads/import.js';
 import { sharedIfWanted } from '../threads/shared-thread.js';
-import { BUNDLE_URL } from '../threads/source-hooks.js';
+import { BUNDLE_URL } from '../threads/messages.js';
 import { ThreadedModule } from '../threads/threaded-module.js';
 
 /** An error of a bundle is sent to all members. */

@@ -73,3 +73,6 @@ export function postBytes(port: { postMessage(value: unknown, moved: ArrayBuffer
   const buffer = (isWhole ? bytes : new Uint8Array(bytes)).buffer as ArrayBuffer;
   port.postMessage(buffer, [buffer]);
 }
+
+/** The name of a deployed service's module. There is no such file. */
+export const BUNDLE_URL = 'file:///deployed/bundle.mjs';

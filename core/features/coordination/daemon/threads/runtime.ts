@@ -22,8 +22,9 @@ import {
   type ThreadData,
 } from './messages.js';
 
-/** The build puts the bundle of start.ts here: see `SERVICE_THREAD` in esbuild.config.js. */
-const main = (): URL => pathToFileURL(`${packageFolder()}dist/core/coordination/daemon/threads/start.cjs`);
+/** The bundle of start.ts, also for a node that runs from its sources. */
+const main = (): URL =>
+  pathToFileURL(`${packageFolder()}dist/core/features/coordination/daemon/threads/start.bundle.cjs`);
 const LOADER_OPTION = /^(?:-r|--require|--import|--(?:experimental-)?loader|-C|--conditions)(=|$)/;
 
 /** A worker thread or a child process that runs a service's code, and keeps `ThreadData.progress` up to date. */

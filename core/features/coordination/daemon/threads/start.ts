@@ -1,5 +1,4 @@
 // The entry of a service's thread. The rest of its code is a script with a code cache, because calls wait while a thread starts.
-import './pinned-reads.js';
 import { offerLibraries, runBundle } from '../../../../daemon/loader/load.js';
 import * as heldFiles from '../../../../platform/held-files.js';
 

@@ -1,5 +1,5 @@
 import { rejects } from 'node:assert/strict';
-import { appendFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { connect, type Cluster } from 'chorale';
@@ -78,6 +78,19 @@ describe('the threads of a defined service in a daemon', () => {
     for (const file of Object.keys(files)) rmSync(path(file));
     const pinned = defineService({ name: 'pinned', id: 58, reads: { sum: () => 0 } });
     expect(await client.service(pinned).sum().finally(save)).to.equal(7);
+  });
+
+  it('lets CommonJS require the SDK, and resolve one name in several directories', async () => {
+    for (const folder of ['x', 'y']) {
+      mkdirSync(path(folder));
+      writeFileSync(path(`${folder}/part.cjs`), `module.exports = '${folder}';`);
+    }
+    const text = `const part = (folder) => require(require.resolve('./part.cjs', { paths: [__dirname + folder] }));
+      const parts = part('/x') + part('/y');
+      module.exports = require('chorale/sdk').defineService({ name: 'parts', id: 61, reads: { parts: () => parts } });`;
+    expect(await load('parts.cjs', text)).to.include({ stderr: '', code: 0 });
+    const service = defineService({ name: 'parts', id: 61, reads: { parts: () => '' } });
+    expect(await client.service(service).parts()).to.equal('xy');
   });
 
   it('has one instance of a module with an id, whose changes survive reads that end the thread', async () => {

@@ -4,14 +4,11 @@ import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../../../../core/platform/free-port.js';
 import { eventually } from '../../../../support/wait.js';
-import { needsReleases, releasedDaemon } from '../../../../system/released/builds.js';
 import { CHORALE, TestDaemon, processesWith, run } from '../../../cli/processes.js';
 import { SATELLITE, configureSatellite, startSatellite } from '../satellite-daemon.js';
 import { ManagedDaemons, counterSource } from './managed-daemons.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../../../../..');
-/** The last release whose daemon loads files of the package that has replaced its own. */
-const RELEASE_0_7_0 = '96463253';
 const TOKEN = 'correct-horse-battery-staple';
 /** A daemon moves this code to a process. */
 const SIGNAL = "process.kill(process.pid, 'SIGCONT');";
@@ -175,28 +172,3 @@ for (const [change, apply] of Object.entries(CHANGES))
       }
     });
   });
-
-describe('a running daemon of 0.7.0 whose package is upgraded', function () {
-  this.timeout(300_000);
-  let rig: ManagedDaemons;
-  needsReleases(RELEASE_0_7_0);
-  before(async () => (rig = await ManagedDaemons.make(1)));
-  after(() => rig.close());
-
-  it("runs its services and applications in today's threads and processes", async () => {
-    const { cluster } = rig;
-    const folder = join(cluster.directory, 'package');
-    rig.edit(1, (text) => `${text}service {\nname: chorale/amf\n}\n`);
-    install(resolve(releasedDaemon(RELEASE_0_7_0), '../../../..'), folder);
-    await cluster.start(1, [], {}, join(folder, 'dist/core/cli/choraled.js')).isWith(cluster, [1]);
-    await rig.deploy(1, counterSource('a', 'before'));
-    expect(await rig.add(1, 'a')).to.deep.equal([1, 'before']);
-
-    install(CHECKOUT, folder);
-    await rig.deploy(1, counterSource('a', 'after', MIGRATION, SIGNAL));
-    expect(await rig.add(1, 'a')).to.deep.equal([11, 'after']);
-    await rig.deploy(1, counterSource('b', 'thread'));
-    expect(await rig.add(1, 'b')).to.deep.equal([1, 'thread']);
-    await loadApplication(rig);
-  });
-});
