@@ -57,6 +57,12 @@ export class CodeChoice {
     return this.members.find(({ node, servedAt }) => servedAt === latest && this.switching.includes(node))?.running;
   }
 
+  /** Whether the chosen code has failed on half of the members, or more. */
+  get hasFailedOnHalf(): boolean {
+    const { members, code } = this;
+    return code !== undefined && 2 * members.filter(({ failed }) => failed?.id === code.id).length >= members.length;
+  }
+
   runs(node: number): boolean {
     return this.code !== undefined && this.member(node)?.running?.id === this.code.id;
   }

@@ -116,8 +116,7 @@ export class MemoryCode {
     if (choice?.has(nodeId) === false) this.role = 'standby';
     else this.role = choice !== undefined && choice.switching.length > 0 ? 'switching' : 'serving';
     this.code.chosen(choice?.verdictFor(nodeId, this.name));
-    const failure = this.role === 'standby' ? choice!.failureFor(nodeId) : undefined;
-    if (failure !== undefined) this.code.retreat(failure);
+    if (this.role === 'standby') this.retreat();
     // The requests that wait for the end of synchronization are refused first.
     if (this.isEnding) ring.whenRoom(() => this.code.switchNow());
     else if (this.offer !== this.announced || this.offer !== this.code.offered?.id) this.poll.start(QUORUM_POLL_MS);
@@ -127,6 +126,8 @@ export class MemoryCode {
     this.servedAt = ringSeq;
     this.hasLostState = false;
     this.code.served(this.isQuorate);
+    // Members that stand by keep no copy, so the loss of half of the nodes, or fewer, would otherwise lose the state.
+    if (this.choice?.hasFailedOnHalf === true) this.retreat();
   }
 
   /** Before a planned stop of the only node that serves: lets a member with other code take the state, which would be lost otherwise. */
@@ -140,6 +141,11 @@ export class MemoryCode {
   transferEnded(): void {
     this.handedOver?.();
     this.handedOver = undefined;
+  }
+
+  private retreat(): void {
+    const failure = this.choice!.failureFor(this.context.nodeId);
+    if (failure !== undefined) this.code.retreat(failure);
   }
 
   /** Nodes that are cut off must not switch among themselves, because they would then lack the code of the others. */

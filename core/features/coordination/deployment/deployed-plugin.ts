@@ -116,10 +116,11 @@ export class DeployedPlugin {
     return { ...requestFor(this.host, bundle, this.actions), code: { id: bundle.hash, revision } };
   }
 
-  /** How the engine of the current bundle has failed, before it has served. */
+  /** How the engine of the current bundle has failed, before it has served. Earlier code that fails to return has the same revision. */
   private get rejection(): Rejection | undefined {
     const rejected = this.hosted?.code?.rejected;
-    return rejected?.revision === this.deployment.revision ? rejected : undefined;
+    const { current, revision } = this.deployment;
+    return rejected?.revision === revision && rejected.id === current.hash ? rejected : undefined;
   }
 
   private get state(): Pick<ServiceReport, 'state' | 'text'> {
@@ -150,12 +151,11 @@ export class DeployedPlugin {
    */
   private revert({ node, problem, wasServing }: Rejection): void {
     const { deployments, name: service } = this;
-    const { hasServed, verdict, running } = this.hosted!.code!;
+    const { isServing, running } = this.hosted!.code!;
     const { previous, takenBack, isFinal } = this.deployment;
     const now = deployments.context.clock.now();
-    const servesAgain = hasServed && verdict?.refusal === undefined;
     const mayReturn = wasServing && previous !== undefined;
-    const isDue = takenBack === undefined ? servesAgain || mayReturn : servesAgain && running.id === takenBack.hash;
+    const isDue = takenBack === undefined ? isServing || mayReturn : isServing && running.id === takenBack.hash;
     if (!isDue || isFinal || now - this.revertedAt < REPEAT_MS) return;
     this.revertedAt = now;
     deployments.order(Operations.revert, { service, revision: this.deployment.revision, node, problem });

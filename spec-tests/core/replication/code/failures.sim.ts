@@ -11,7 +11,12 @@ describe("a switch of a plugin's code", () => {
   const add = (node: number, id: string): Promise<void> => settled(run.add(run.client(node), id));
   const entries = async (nodes?: number[]): Promise<string> => (await run.check(nodes)).join(' ');
 
-  for (const fails of ['load', 'activated'] as const)
+  for (const [kind, fails] of [
+    ['durable', 'load'],
+    ['durable', 'activated'],
+    ['memory', 'load'],
+    ['memory', 'activated'],
+  ] as const)
     for (const command of ['a first deployment', '--fresh'])
       for (const [nodes, failing] of [
         [[1, 2], [1]],
@@ -21,10 +26,10 @@ describe("a switch of a plugin's code", () => {
           [2, 3],
         ],
       ] as [number[], number[]][])
-        it(`is undone if ${fails} fails on ${failing.join()} of ${nodes.length} nodes: ${command}`, async () => {
-          run = await new LedgerRun('durable', ledger('durable', 1), nodes).start();
+        it(`is undone if ${fails} of a ${kind} engine fails on ${failing.join()} of ${nodes.length} nodes: ${command}`, async () => {
+          run = await new LedgerRun(kind, ledger(kind, 1), nodes).start();
           await add(1, 'before');
-          const second = ledger('durable', 2, { fails, onlyOn: failing });
+          const second = ledger(kind, 2, { fails, onlyOn: failing });
           if (command === '--fresh') for (const node of nodes) run.offer(node, second);
           else
             await assert.rejects(
@@ -36,6 +41,21 @@ describe("a switch of a plugin's code", () => {
           await add(1, 'after');
           expect(await entries()).to.equal('before,1 after,1');
         });
+
+  it('stays deployed if the files cannot load its records, when a second node fails in its first minute', async () => {
+    run = await new LedgerRun('durable', ledger('durable', 1, { newestFormat: 1 })).start();
+    const { cluster } = run;
+    await add(1, 'before');
+    await assert.rejects(settled(cluster.deploy(1, ledger('durable', 2, { fails: 'load', onlyOn: [3] }))), /node 3/);
+    await add(1, 'between');
+    cluster.crash(2);
+    await cluster.until(() => run.hosted(1).code!.rejected?.version === '1.0.0', 'the failure of the files');
+    cluster.start();
+    await cluster.run(3000);
+    await run.serves(2, [1, 2]);
+    await add(1, 'after');
+    expect(await entries([1, 2])).to.equal('before,1 between,2 after,2');
+  });
 
   /** Version 1 serves, and all nodes crash at this step of the next deployment. */
   async function cutPower(origin: string, next: Plugin, step: 'offered' | 'replaced'): Promise<void> {
