@@ -30,6 +30,8 @@ export interface ServiceWork {
   readonly service: string;
   readonly work: LocalWork;
   readonly clusterWork: ClusterWork;
+  /** See `Workloads.awaitsAbsentNodes`. */
+  readonly awaitsAbsentNodes: boolean;
   /** The service is no longer loaded, and `work` is its last answer. */
   readonly hasEnded: boolean;
 }

@@ -96,8 +96,8 @@ export const FENCE = defineConditions({
     text: 'work waits {wait}. To go on now, run "chorale fence node {name}", or "chorale fence ack {name}" if it is off',
     notes:
       'An absent node gets `startup_wait` to boot: see [starting a stopped ' +
-      'cluster](failover/fencing.md#starting-a-stopped-cluster). One of two nodes also waits [for a peer that it has ' +
-      'fenced](failover/fencing.md#after-the-victim-has-booted).',
+      'cluster](failover/fencing.md#starting-a-stopped-cluster). One of two nodes also waits [for a peer that may be ' +
+      'serving](failover/fencing.md#after-the-victim-has-booted).',
   },
   'fence-fabric-race': {
     severity: 'warning',

@@ -11,7 +11,7 @@ export function stateText(node: FenceNodeStatus, { nodes }: FenceStatus): string
   if (victim === undefined) return state;
   const { stage, waitMs, executor, watchdogLeftMs } = victim;
   if (stage === 'quorum' && victim.wasRebooted) return 'rebooted, which counts only with quorum; it may rejoin';
-  if (victim.awaitsPeer) return 'awaited, and not fenced a second time';
+  if (victim.awaitsPeer) return 'awaited, and not fenced unasked';
   if (stage === 'quorum') return 'lost; fencing waits for quorum';
   if (stage === 'watchdog' && watchdogLeftMs === undefined && !isOnRing)
     return `lost; it may have a quorum of its own: switch it off, and run "chorale fence ack ${node.name}"`;
@@ -27,7 +27,7 @@ export function stateText(node: FenceNodeStatus, { nodes }: FenceStatus): string
 }
 
 export function peerWait(name: string): Condition {
-  const cause = `this node fenced ${name} before its own crash and has not seen it since, so the network between them may be broken`;
+  const cause = `this node has not seen ${name} since its own start, and ${name} may be serving behind a broken network`;
   return FENCE.raise('fence-awaits-boot', { wait: `until ${name} joins: ${cause}`, name });
 }
 

@@ -8,6 +8,8 @@ export interface Workloads {
   readonly localWork?: LocalWork;
   /** @internal Default: `supervised` for an engine with `localWork`, and otherwise `none`. */
   readonly clusterWork?: ClusterWork;
+  /** @internal Absent nodes may have changed the workloads, so the engine starts none, even after their fencing. */
+  readonly awaitsAbsentNodes?: boolean;
   /**
    * Whether the service can go on, with all its state, without these nodes. It answers for the whole ring from what this node knows,
    * quickly and without any effect. What it cannot tell is an obstacle. Default: yes.

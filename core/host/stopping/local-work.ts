@@ -1,3 +1,4 @@
+import { attempt } from '../../base/errors.js';
 import type { ClusterWork, LocalWork, ServiceWork } from '../../base/fencing.js';
 import type { HostedService } from '../hosted-service.js';
 
@@ -14,9 +15,16 @@ export class LocalWorkTable {
         service: one.name,
         work: workOf(one),
         clusterWork: clusterWorkOf(one),
+        awaitsAbsentNodes: attempt(() => one.engine.awaitsAbsentNodes) === true,
         hasEnded: false,
       })),
-      ...ended.map(([service, work]) => ({ service, work, clusterWork: 'supervised' as const, hasEnded: true })),
+      ...ended.map(([service, work]) => ({
+        service,
+        work,
+        clusterWork: 'supervised' as const,
+        awaitsAbsentNodes: false,
+        hasEnded: true,
+      })),
     ];
   }
 

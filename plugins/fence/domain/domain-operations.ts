@@ -80,7 +80,7 @@ export function serveRequests(server: OperationServer, local: LocalNode): void {
       if (domain.members.length === 1 && local.awaitsPeer(node))
         throw new SaError(
           'ERR_FAILED_OPERATION',
-          'this node has fenced it before its own crash: repair the network, or run "chorale fence node"',
+          'it may be serving behind a broken network: repair the network, or run "chorale fence node"',
         );
     }
     if (domain.executorsAgainst(node).length === 0)

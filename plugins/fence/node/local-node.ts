@@ -150,9 +150,12 @@ export class LocalNode {
     return !this.isCurrent || !this.wantsToJoin || !isOpen || (isNeeded && !this.isListed);
   }
 
-  /** Only an operator may have this node fence that one: see `LastRun.awaitedPeer`. */
+  /**
+   * Only an operator may have this node fence that one. The peer may be serving, and may have caused this node's restart: see
+   * `LastRun.awaitedPeer`. A node whose managers wait for it could not take that work over.
+   */
   awaitsPeer(nodeId: number): boolean {
-    return this.lastRun.awaitedPeer === nodeId && hasRivalPair(this.context);
+    return (this.lastRun.awaitedPeer === nodeId || this.work.awaitsAbsentNodes) && hasRivalPair(this.context);
   }
 
   announce(): Announcement {
@@ -289,7 +292,7 @@ export class LocalNode {
     if (this.isCurrent) this.declare(state);
     // Other services may still be synchronizing, and the end of that has no notice.
     if (this.isCurrent && !this.isSettled) this.settling.start(SETTLING_POLL_MS);
-    else if (this.hasUnfencedWork || this.awaitsUnfreeze) this.settling.start(WORK_POLL_MS);
+    else if (this.hasUnfencedWork || this.awaitsManager) this.settling.start(WORK_POLL_MS);
     this.replica.updated();
     if (this.executor.isStopping && this.executor.attempts.isIdle)
       for (const done of this.whenFinished.splice(0)) done();
@@ -329,9 +332,12 @@ export class LocalNode {
     for (const problem of this.configuration.problems) this.context.log.log('error', problem);
   }
 
-  /** No event tells this service of an unfreeze. */
-  private get awaitsUnfreeze(): boolean {
-    return this.replica.state().cases.some(([nodeId, one]) => this.executor.delays.awaitsUnfreeze(nodeId, one));
+  /** No event tells this service of an unfreeze, or that an operator has accepted a manager's loss. */
+  private get awaitsManager(): boolean {
+    const { cases } = this.replica.state();
+    return cases.some(
+      ([nodeId, one]) => this.work.awaitsAbsentNodes || this.executor.delays.awaitsUnfreeze(nodeId, one),
+    );
   }
 
   private get hasUnfencedWork(): boolean {

@@ -30,6 +30,15 @@ export class OwnWork {
     return all.includes('frozen') && !all.includes('supervised');
   }
 
+  /** This node runs no workload, and a fencing of the absent nodes would not let it start one. */
+  get awaitsAbsentNodes(): boolean {
+    const all = this.context.localWork?.() ?? [];
+    return (
+      all.some(({ awaitsAbsentNodes }) => awaitsAbsentNodes) &&
+      all.every(({ work }) => work === 'none' || work === 'unknown')
+    );
+  }
+
   /** All start records have been read. */
   get isKnown(): boolean {
     return this.context.localWork?.().some(({ work }) => work === 'unknown') !== true;

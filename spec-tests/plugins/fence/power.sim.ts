@@ -278,7 +278,7 @@ describe('fence: the power of the victims', () => {
         expect(warningsOf(world.engine(1).status).join()).to.contain('work waits until n2 joins');
       }
       const client = await world.client(1);
-      expect(await errorOf(client.fence(2, { since: new Date() }))).to.contain('before its own crash');
+      expect(await errorOf(client.fence(2, { since: new Date() }))).to.contain('behind a broken network');
       expect(world.switches).to.have.length(1);
       await world.cluster.settled(client.fence('n2'));
       await world.until(() => world.engine(1).mayStartWork, 'work', 1000);

@@ -47,6 +47,11 @@ export const REGRESSIONS: readonly Regression[] = [
     history:
       'ffsplit 4 reboot amf 20 779: power 1 14115, drain 2 242, start 1 274, hang 3 234, split 3 64, ack 3 4, ack 3 2044, stop 2 50, kill 1 1141, heal 3 1329',
   },
+  ...['rgmanager 20 1', 'amf 20 1 whole file=cman'].map((setting) => ({
+    name: `the victim of such a pair does not fence the survivor when it boots, with ${setting.split(' ')[0]}`,
+    history: `cman_pair 2 reboot ${setting}: split 2 settle`,
+    owner: 1,
+  })),
   {
     name: 'one node of such a pair starts alone after a power cut of both, also after an earlier fencing',
     history: 'cman_pair 2 reboot rgmanager 20 1: hang 2 settle, power 1 5, power 2 5, start 1 settle',

@@ -97,13 +97,13 @@ export const mutations: readonly Mutation[] = [
     replace: 'continue;',
   },
   {
-    breaks: 'a node that has fenced its peer waits for it after a crash',
+    breaks: 'one of two nodes waits for its peer after a crash',
     scenario: () => runHistory(POWER_HISTORIES['a pair without wait_for_all does not fence in a loop']),
     property: Property.TWO_CUTS,
     seed: 1,
-    file: 'plugins/fence/node/last-run.ts',
-    find: 'this.save(peer);',
-    replace: '',
+    file: 'plugins/fence/node/local-node.ts',
+    find: 'this.lastRun.awaitedPeer === nodeId || this.work.awaitsAbsentNodes',
+    replace: 'false',
   },
   {
     breaks: "a member's list outlasts a loss of quorum",
@@ -157,15 +157,6 @@ export const mutations: readonly Mutation[] = [
     seed: 712,
     file: 'plugins/fence/agents/actions.ts',
     find: 'if (isOff) progress.switching(cycle, use);',
-    replace: '',
-  },
-  {
-    breaks: 'a node that has fenced its peer waits for it after a crash',
-    scenario: (seed) => runSearch(seed, /^cman_pair 2 reboot/),
-    property: Property.TWO_CUTS,
-    seed: 5,
-    file: 'plugins/fence/node/last-run.ts',
-    find: 'this.save(peer);',
     replace: '',
   },
 ];
