@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { SectorDevice, messageOf, processControl, type HostCheck } from 'chorale/sdk/cli';
 import { CLUSTER_DOCUMENT_KEY } from 'chorale/sdk/engine';
 import { readConfiguration } from '../../model/configuration.js';
@@ -25,7 +26,7 @@ const hostCheck: HostCheck = async (keys) => {
   try {
     const given = readClusterDocument(String(keys.get(CLUSTER_DOCUMENT_KEY)));
     const settings = readSettings(given, { tokenMs, nodeVotes: nodes.map(({ votes }) => votes) });
-    warnings.push(...settings.warnings);
+    warnings.push(...settings.warnings, ...settings.heuristics.flatMap(({ program }) => missingProgramOf(program)));
     const problem = await probeInTime(settings);
     if (problem !== undefined) errors.push(problem);
   } catch (error) {
@@ -36,6 +37,14 @@ const hostCheck: HostCheck = async (keys) => {
 };
 
 export default hostCheck;
+
+/** Only a plain first word is looked up. The shell that runs the heuristics also knows its own commands. */
+function missingProgramOf(line: string): string[] {
+  const [, name] = /^\s*([\w./-]+)(?:\s|$)/.exec(line) ?? [];
+  if (name === undefined || !spawnSync('/bin/sh', ['-c', 'command -v "$0"', name], { timeout: PROBE_MS }).status)
+    return [];
+  return [`a heuristic needs ${name}, which this node lacks: install it`];
+}
 
 function probeInTime(settings: Settings): Promise<string | undefined> {
   return new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -7,9 +7,16 @@ import { SectorDevice } from '../../../../core/platform/sector-device.js';
 import hostCheck from '../../../../plugins/cman/qdisk/cli/host-check.js';
 import { makeDisk } from '../../../../plugins/cman/qdisk/index.js';
 
-function check(quorumd: Record<string, string> | undefined, ids = [1, 2]): ReturnType<typeof hostCheck> {
+function check(
+  quorumd: Record<string, string> | undefined,
+  ids = [1, 2],
+  programs: string[] = [],
+): ReturnType<typeof hostCheck> {
   const nodes = ids.map((id) => ['clusternode', { name: `n${id}`, nodeid: `${id}` }, []]);
-  const children = [['clusternodes', {}, nodes], ...(quorumd ? [['quorumd', quorumd, []]] : [])];
+  const children = [
+    ['clusternodes', {}, nodes],
+    ...(quorumd ? [['quorumd', quorumd, programs.map((program) => ['heuristic', { program }, []])]] : []),
+  ];
   const values: Record<string, string | number> = {
     [CLUSTER_DOCUMENT_KEY]: JSON.stringify(['cluster', {}, children]),
     'runtime.config.totem.token': 10_000,
@@ -37,6 +44,18 @@ describe('qdisk: the check of a configuration', () => {
   it('reports a device that is missing or not formatted', async () => {
     expect((await check({ device: join(directory, 'none') })).errors).to.match(/^quorum disk: .*none: ENOENT/);
     expect((await check({ device: join(directory, 'blank') })).errors).to.match(/is blank, and is not a quorum disk/);
+  });
+
+  it("names a heuristic's missing program, and runs none", async () => {
+    const trace = join(directory, 'trace');
+    const sound = [`touch ${trace}`, '[ -e /etc ]', 'LANG=C true', '(true)', 'if true; then true; fi'];
+    const { warnings } = await check({ device }, [1, 2], [...sound, '/no/ping -c1 gateway', ' no-ping']);
+    expect(warnings).to.deep.equal(
+      ['/no/ping', 'no-ping'].map(
+        (name) => `quorum disk: a heuristic needs ${name}, which this node lacks: install it`,
+      ),
+    );
+    expect(existsSync(trace)).to.equal(false);
   });
 
   it('reports timing and node ids that the program would refuse', async () => {
