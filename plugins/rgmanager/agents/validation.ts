@@ -3,6 +3,7 @@ import { ipBytes } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
 import type { Definition } from '../configuration/definitions.js';
 import { flagOf, quoted, type Findings } from '../configuration/findings.js';
+import type { Resource } from '../configuration/types.js';
 
 const FLAGS = [
   'monitor_link',
@@ -35,6 +36,12 @@ const WITHOUT_EFFECT: Readonly<Record<string, string>> = {
   nmbd_options: 'nmbd is not started, so add <systemd name="nmbd"/> if clients need NetBIOS names',
   workgroup: 'set it in the configuration of Samba',
 };
+
+/** Operators are told to remove such an attribute, so its change must not restart the resource. */
+export function isWithoutEffect({ type, agent }: Resource, name: string): boolean {
+  if (agent.kind !== 'mapped' && agent.kind !== 'none') return false;
+  return Object.hasOwn(WITHOUT_EFFECT, name) || name === 'use_virsh' || (name === 'service_name' && type !== 'script');
+}
 
 /** Checks the values that Chorale translates itself. Other agents check their own. */
 export function checkParameters({ element, type, values }: Definition, findings: Findings): void {

@@ -1,3 +1,4 @@
+import { isWithoutEffect } from '../agents/validation.js';
 import type { Resource, RmConfiguration, Service, ServiceChange } from './types.js';
 
 type Lists = Record<'stop' | 'start' | 'reconfigure', string[]>;
@@ -27,7 +28,9 @@ export function changedParameters(before: Resource, after: Resource): string[] {
 /** Whether the resource, and with it its children, must restart. */
 export function needsRestart(before: Resource, after: Resource): boolean {
   if (!isSame(before.agent, after.agent)) return true;
-  return changedParameters(before, after).some((name) => !after.reconfigurable.includes(name));
+  return changedParameters(before, after).some(
+    (name) => !after.reconfigurable.includes(name) && !isWithoutEffect(after, name),
+  );
 }
 
 /** For each of `these`, the index of the same resource among `those`, or -1. */

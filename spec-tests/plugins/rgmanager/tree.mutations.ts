@@ -422,8 +422,8 @@ export const mutations: readonly Mutation[] = [
     property: 'tree: an update restarts a changed',
     seed: 1,
     file: 'plugins/rgmanager/configuration/diff.ts',
-    find: '.some((name) => !after',
-    replace: ".some((name) => name === '' && !after",
+    find: '(name) => !after.reconfigurable',
+    replace: "(name) => name === '' && !after.reconfigurable",
   },
   {
     breaks: 'a removed service',

@@ -1,7 +1,10 @@
 import { expect } from 'chai';
+import { builtInTypes } from '../../../../plugins/rgmanager/configuration/built-in-types.js';
 import { changesOf } from '../../../../plugins/rgmanager/configuration/diff.js';
+import { readConfiguration } from '../../../../plugins/rgmanager/configuration/read.js';
+import { rgmanagerType } from '../../../../plugins/rgmanager/configuration/resource-type.js';
 import { TreeBench } from './bench.js';
-import { app, disk, serviceOf, valid } from './documents.js';
+import { APP_METADATA, app, serviceOf, sourceOf, valid } from './documents.js';
 
 /** The calls of an update. The preview must list the same. */
 function update(before: string, after: string, attributes = ''): string {
@@ -32,11 +35,20 @@ export const UPDATE_RULES: Readonly<Record<string, () => void>> = {
   },
   'an update restarts a resource that has moved or inherits another value'() {
     expect(update(app('a', '', app('b')) + app('c'), app('a') + app('c', '', app('b')))).to.equal('stop b | start b');
-    const nfslock = (value: string) => valid(`<service name="s" nfslock="${value}">${disk('d')}</service>`);
-    expect(changesOf(nfslock('0'), nfslock('1'))[0]!.stop).to.contain('fs:d');
+    const heir = rgmanagerType('/agents/app.sh', APP_METADATA.replace('service%name', 'service%nfslock'));
+    const types = builtInTypes().set('app', heir);
+    const nfslock = (value: string) =>
+      readConfiguration(sourceOf(`<service name="s" nfslock="${value}">${app('a')}</service>`), types);
+    expect(changesOf(nfslock('0'), nfslock('1'))[0]!.stop).to.deep.equal(['app:a']);
   },
   'an update reconfigures a resource whose reconfig attributes changed'() {
     expect(update(app('a', 'weight="1"', app('b')), app('a', 'weight="2"', app('b')))).to.equal('| reconfig a');
+  },
+  'an update that removes attributes without effect restarts nothing'() {
+    const service = (attributes: string) =>
+      valid(`<service name="s"><ip address="192.0.2.1" ${attributes}/></service>`);
+    expect(changesOf(service('family="inet" sleeptime="10"'), service(''))[0]!.stop).to.deep.equal([]);
+    expect(changesOf(service('prefer_interface="eth1"'), service(''))[0]!.stop).to.deep.equal(['ip:192.0.2.1']);
   },
   'an update of policies, order or intervals restarts nothing, and applies'() {
     const policies = 'recovery="disable" max_restarts="3" priority="2" autostart="0"';
