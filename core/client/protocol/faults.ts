@@ -25,6 +25,7 @@ const FOLLOWS: Readonly<Record<string, readonly string[]>> = {
   'frames-retransmitted': ['ring-messages-missing', 'path-lossy'],
   'path-relayed': ['path-broken'],
   'service-not-ready': ['quorum-lost', 'node-absent'],
+  'service-catching-up': ['fence-stuck', 'fence-pending', 'fence-awaits-boot'],
   'durable-unavailable': ['quorum-lost', ...NO_DISK],
   'durable-awaits-absent-node': ['quorum-lost', 'node-absent'],
   'memory-state-unavailable': ['quorum-lost', 'node-absent'],

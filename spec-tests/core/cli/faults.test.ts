@@ -10,6 +10,7 @@ import { faultsOf } from '../../../core/client/protocol/faults.js';
 import type { Overview } from '../../../core/client/protocol/overview.js';
 import { outageCondition } from '../../../core/host/contract/workload.js';
 import { SUPERVISION } from '../../../core/sdk/supervision/conditions.js';
+import { MAINTENANCE_CONDITIONS } from '../../../core/services/maintenance/conditions.js';
 import { avertedOf } from '../../../plugins/fence/averted.js';
 import { FENCE } from '../../../plugins/fence/conditions.js';
 import { overview } from './overviews.js';
@@ -45,6 +46,12 @@ describe('faults and their consequences', () => {
     expect(top.match(/^ ! .*\n.*/gm))
       .to.have.length(1)
       .and.match(/- shop may still run/);
+  });
+
+  it('folds the catch-up of a manager that waits for a fencing, and no other', () => {
+    const catchUp = MAINTENANCE_CONDITIONS.raise('service-catching-up', { service: 'amf', nodes: 'nodes 1, 2' });
+    expect(headsOf(seen(catchUp, FENCE.raise('fence-pending', { name: 'n3', state: 'lost' })))).to.have.length(1);
+    expect(headsOf(seen(catchUp))).to.have.length(2);
   });
 
   it('keeps unrelated faults apart', () => {
