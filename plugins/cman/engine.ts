@@ -431,7 +431,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
         membership.introduced(sender, decodeTransition(message, at));
         return;
       case Notice.PROPOSAL:
-        if (!membership.isAhead) this.updates.proposed(sender, decodeProposal(message, at));
+        this.updates.proposed(sender, decodeProposal(message, at));
         return;
       case Notice.ANSWER:
         this.updates.answered(sender, decodeAnswer(message, at));

@@ -342,6 +342,8 @@ export class Membership {
     else if (this.isNewcomer) this.isAhead = true;
     else this.ahead.set(node, transition);
     if (isAhead) this.log.log('warning', `${this.isNewcomer ? 'this node' : `node ${node.id}`} ${text}`);
+    // With two_node, it has been quorate alone.
+    if (this.isAhead) this.lose();
     return !isAhead;
   }
 

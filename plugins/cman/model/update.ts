@@ -46,6 +46,7 @@ interface Round extends Proposal {
 
 /** The time that nodes have to answer a proposal. */
 const ANSWER_MS = 8000;
+const AHEAD = 'this node waits for the cluster, which uses an older version: load the new one on a member';
 /** The quorate nodes would have to stop their services and follow the new version, or could give its number to another file. */
 const NO_QUORUM =
   'this node has no quorum: push on a node that has it. If none has, copy the file to all nodes, and run "chorale reload"';
@@ -77,6 +78,10 @@ export class ConfigurationUpdates {
     const isOwn = sender === nodeId;
     if (proposal.ring !== membership.messageRing) {
       if (isOwn) this.retry();
+      return;
+    }
+    if (membership.isAhead) {
+      if (isOwn) this.finish(AHEAD);
       return;
     }
     if (this.round !== undefined) {
@@ -134,6 +139,7 @@ export class ConfigurationUpdates {
       else if (file !== undefined && !dependencies.membership.isQuorate) this.finish(NO_QUORUM);
       else if (next.losses !== undefined) this.finish(next.losses);
       else if (next.text === dependencies.inUse().text) next.use((problem) => this.finish(problem));
+      else if (dependencies.membership.isAhead) this.finish(AHEAD);
       else {
         this.offered = next;
         dependencies.link.sendSafe(

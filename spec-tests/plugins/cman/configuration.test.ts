@@ -150,6 +150,8 @@ describe('cman: its configuration', () => {
     simulated.start(3);
     await simulated.formed(1, 2, 3);
     expect([daemon.ended, cluster.isQuorate(3)]).to.deep.equal([[], false]);
+    write(cluster, 3, { 'totem.config_version': 3 });
+    expect(await cluster.settled(daemon.reload())).to.match(/^this node waits for the cluster/);
     await simulated.run(61_000);
     expect(daemon.ended[0]).to.match(
       /^left: this node has version 2 of the configuration: the cluster uses version 1\. Load the newer one/,
@@ -169,7 +171,10 @@ describe('cman: its configuration', () => {
       simulated.start(1);
       await simulated.formed(1);
       await simulated.run(aloneMs);
+      simulated.partition([1], [2]);
       simulated.start(2);
+      await simulated.formed(2);
+      simulated.partition();
       await simulated.formed(1, 2);
       await simulated.run(100);
       expect([1, 2].map((id) => cluster.isQuorate(id))).to.deep.equal(quorate);
