@@ -7,7 +7,13 @@ export function claimantOf({ system, totem, localNode, nodes, satellite, entries
   const uuid = entries.find(({ path }) => path === 'totem.cluster_uuid')?.value;
   return {
     directory: system.stateDir,
-    owner: { cluster: totem.clusterName, nodeId: localNode.nodeId, name, ...(typeof uuid === 'string' && { uuid }) },
+    owner: {
+      cluster: totem.clusterName,
+      nodeId: localNode.nodeId,
+      name,
+      ...(typeof uuid === 'string' && { uuid }),
+      format: 2,
+    },
     kind: satellite !== undefined ? 'satellite' : system.instance === undefined ? 'daemon' : 'instance',
     listed: nodes.map(({ nodeId }) => nodeId),
   };

@@ -14,6 +14,7 @@ import { fatal } from '../daemon/process/basic-faults.js';
 import { pidFilePath } from '../daemon/process/requirements.js';
 import { ExitCode, StartError } from '../host/contract/errors.js';
 import { onUncaughtError } from '../host/loading/stray-errors.js';
+import { upgradeSteps } from '../migrations/files/upgrade-steps.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
 import { roleOf } from './index.js';
 import { validate as validateCandidate } from './validate.js';
@@ -80,7 +81,8 @@ async function checkNode(file: string, instance: string | undefined): Promise<Ch
     const faults = await validate({ config }, { instance, isRunning: running !== undefined });
     const errors = faults.filter(({ exitCode }) => exitCode !== undefined);
     const others = faults.filter((fault) => !errors.includes(fault));
-    const notes = [...warnings, ...textsOf(others)].map((warning) => `warning: ${warning}`);
+    const warned = [...warnings, ...textsOf(others)].map((warning) => `warning: ${warning}`);
+    const notes = [...warned, ...upgradeSteps(config, warned)];
     const exitCode = errors[0]?.exitCode;
     const isSuite = runsClusterConf(config);
     if (exitCode !== undefined)

@@ -9,6 +9,8 @@ export interface Owner {
   readonly name: string;
   /** The `cluster_uuid`, if there is one. */
   readonly uuid?: string;
+  /** Missing if the node last ran 0.7.0 or earlier. */
+  readonly format?: 2;
   /** The node is taking over the files of this id. */
   readonly formerId?: number;
 }

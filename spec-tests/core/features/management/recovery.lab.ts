@@ -101,6 +101,6 @@ describe('management: after the loss of a majority or of all hosts', () => {
       text.replace(/cluster_name: \S+/, 'cluster_name: renamed').replace('name: r1', 'name: x1'),
     );
     await chorale(1, ['config', 'push', '--force']);
-    expect(readOwner(at('r1/state'), 1)).to.deep.equal({ cluster: 'renamed', nodeId: 1, name: 'x1' });
+    expect(readOwner(at('r1/state'), 1)).to.deep.equal({ cluster: 'renamed', nodeId: 1, name: 'x1', format: 2 });
   });
 });
