@@ -52,6 +52,10 @@ const STEPS: readonly Step[] = [
       'and if NAT changes the source address of a member, write "block_unlisted_ips: no" in totem',
   },
   {
+    applies: ({ totem }) => totem.transport === 'udpu' && !totem.blockUnlistedIps,
+    text: 'without block_unlisted_ips, the transport udpu now drops the frames of other clusters: give all nodes the same cluster_name',
+  },
+  {
     applies: ({ totem }) => totem.transport === 'iba',
     text:
       'the transport iba now stays in the InfiniBand partition of its interface: if that is one like ib0.8001, stop all nodes ' +

@@ -57,6 +57,11 @@ const FILES: readonly (readonly [string, string, ...string[]])[] = [
   ['no coordination', conf(block('system', 'coordination: no')), 'cluster_map: no'],
   ['neither coordination nor the map', conf(block('system', 'coordination: no', 'cluster_map: no'))],
   ['udp', conf('', { totem: 'secauth: off\ntransport: udp' }), 'block_unlisted_ips'],
+  [
+    'udpu for any address',
+    conf('', { totem: 'secauth: off\ntransport: udpu\nblock_unlisted_ips: no' }),
+    'cluster_name',
+  ],
   ['iba', conf('', { totem: 'secauth: off\ntransport: iba' }), 'InfiniBand'],
   ['a fabric device', conf(fabric()), 'quorum_loss_delay'],
   ['a fabric device with a delay', conf(fabric('quorum_loss_delay: 5'))],
