@@ -1,6 +1,6 @@
 import { cpSync, existsSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join } from 'node:path';
 import { execFileSync } from '../../support/commands.js';
 import { builtOnce, withLock } from '../../support/build-cache.js';
 import { CHECKOUT } from '../../support/program-file.js';
@@ -42,12 +42,10 @@ function buildPackage(commit: string, directory: string): string {
   const env = { ...process.env, DPKG_DEB_COMPRESSOR_TYPE: 'none' };
   const run = (cwd: string, program: string, ...words: string[]): string =>
     execFileSync(program, words, { cwd, env, encoding: 'utf8', timeout: BUILD_TIMEOUT_MS }).trim();
-  const copy = (from: string, path: string): void =>
-    cpSync(join(from, path), join(directory, path), { recursive: true });
-  // The script needs its dependencies inside the checkout, where the built release has only a link.
-  for (const path of ['package.json', 'CHANGELOG.md', 'packaging']) copy(cacheOf(commit), path);
-  const [, ...dependencies] = run(CHECKOUT, 'npm', 'ls', '--omit=dev', '--all', '--parseable').split('\n');
-  for (const path of dependencies) copy(CHECKOUT, relative(CHECKOUT, path));
+  // The script needs the release's own dependencies inside the checkout, where the built release has only a link to today's.
+  for (const path of ['package.json', 'package-lock.json', 'CHANGELOG.md', 'packaging'])
+    cpSync(join(cacheOf(commit), path), join(directory, path), { recursive: true });
+  run(directory, 'npm', 'ci', '--omit=dev', '--ignore-scripts', '--no-audit');
   const tarball = run(cacheOf(commit), 'npm', 'pack', '--ignore-scripts', '--silent', '--pack-destination', directory);
   // As today's script does, for a Node.js that is installed without its licence.
   run(directory, 'sed', '-i', 's#copyright}} #&/usr/share/doc/nodejs/LICENSE #', 'packaging/debian/build');
