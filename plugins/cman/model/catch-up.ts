@@ -68,7 +68,7 @@ export class CatchUp {
         (file === undefined ? !this.isInUse(next) : next.version < this.wanted.version)
       )
         this.isBehind();
-      else next.use((problem) => (problem === undefined ? this.caughtUp() : this.isBehind()));
+      else next.use((problem) => (problem === undefined ? this.caughtUp(file !== undefined) : this.isBehind()));
     }, file);
   }
 
@@ -86,7 +86,13 @@ export class CatchUp {
     return true;
   }
 
-  private caughtUp(): void {
+  private caughtUp(isFetched: boolean): void {
+    const { log, inUse } = this.dependencies;
+    if (isFetched)
+      log.log(
+        'notice',
+        `the members' version ${inUse().version} has replaced this node's file, which is kept with the suffix .previous`,
+      );
     this.isLoading = false;
     this.dependencies.caughtUp();
   }

@@ -341,7 +341,7 @@ export class Membership {
     if (!isAhead) this.admit(node, transition);
     else if (this.isNewcomer) this.isAhead = true;
     else this.ahead.set(node, transition);
-    if (isAhead) this.log.log('warning', `${this.isNewcomer ? 'this node' : `node ${node.id}`} ${text}`);
+    if (isAhead) this.log.log('warning', `${this.isNewcomer ? 'this node' : node.name} ${text}`);
     // With two_node, it has been quorate alone.
     if (this.isAhead) this.lose();
     return !isAhead;

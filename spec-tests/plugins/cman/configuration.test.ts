@@ -150,6 +150,7 @@ describe('cman: its configuration', () => {
     simulated.start(3);
     await simulated.formed(1, 2, 3);
     expect([daemon.ended, cluster.isQuorate(3)]).to.deep.equal([[], false]);
+    expect(cluster.warnings.join()).to.include('n3 has version 2 of the configuration, and waits');
     write(cluster, 3, { 'totem.config_version': 3 });
     expect(await cluster.settled(daemon.reload())).to.match(/^this node waits for the cluster/);
     await simulated.run(61_000);

@@ -76,7 +76,7 @@ async function show(options: Arguments['options'], context: ToolContext): Promis
     isOnline: state === NodeState.MEMBER,
     isLocal: isSelf,
     isEstranged: id !== 0 && configured?.includes(name) === false,
-    hasManager: managers.includes(id),
+    hasManager: state === NodeState.MEMBER && managers.includes(id),
   }));
   const shown = members.filter(({ isOnline, isEstranged }) => isOnline || !isEstranged);
   const report: Report = { cluster, isQuorate, members: shown, services };
