@@ -18,8 +18,8 @@ const PAGES = [
   'reference/plugins/session-engine.md',
   'reference/simulator.md',
 ];
-/** A file of a page, and the output that follows it if it is the program. */
-const FILE = /```js\n(\/\/ (\S+)\n[^]*?)```\n(?:\n```text\n([^]*?)```)?/g;
+/** A file of a page, and the output that follows it if it is the program. A block with a path is only an excerpt. */
+const FILE = /```js\n(\/\/ ([^\s/]+)\n[^]*?)```\n(?:\n```text\n([^]*?)```)?/g;
 
 describe('the examples of the manual', () => {
   let directory: string;

@@ -7,6 +7,7 @@ import type { HostedService } from '../../../host/hosted-service.js';
 import { conditionFields } from '../../../client/protocol/condition-views.js';
 import type { PluginView } from '../../../client/protocol/control.proto.js';
 import { NODE } from '../../../client/protocol/node-conditions.js';
+import { DEFINITION } from '../../../client/protocol/sessions.js';
 import type { ServiceEngine } from '../../../host/contract/service-engine.js';
 import type { ReplicatedEngine } from '../../../replication/replicated-engine.js';
 import { durableSection } from './durable-views.js';
@@ -103,6 +104,7 @@ function viewOf(service: HostedService): PluginView {
       ...failed.map(shown),
     ]),
     commands: Object.entries(commands).map(([name, url]) => ({ name, value: String(url) })),
+    ...(DEFINITION in service.plugin && { isDefined: true }),
     ...(section?.events && { notifications: { events: section.events } }),
     ...(section?.workloads && { workloads: section.workloads }),
   };

@@ -6,10 +6,10 @@ import { withCluster } from './with-cluster.js';
 /** The control socket is closed to users of an `access` section, and missing in a container. */
 const NO_CONTROL = ['CS_ERR_ACCESS', 'CS_ERR_LIBRARY'];
 
-/** For a running service. In every release, the status of a defined one has these fields. */
+/** For a running service. A daemon of 0.7.0 tells it only by these fields. */
 export function isDefined({ plugins }: Overview, name: string): boolean {
-  const fields = plugins.find(({ service }) => service === name)?.fields ?? [];
-  return ['version', 'keys'].every((wanted) => fields.some((field) => field.name === wanted));
+  const { isDefined: isMarked = false, fields = [] } = plugins.find(({ service }) => service === name) ?? {};
+  return isMarked || ['version', 'keys'].every((wanted) => fields.some((field) => field.name === wanted));
 }
 
 /** Whether `defineService` has created a running service. Undefined if the status does not say, as on a satellite. */
