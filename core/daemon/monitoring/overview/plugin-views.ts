@@ -40,7 +40,10 @@ export function pluginViews(services: readonly HostedService[]): PluginView[] {
     .map(viewOf)
     .filter(
       (view) =>
-        view.fields.length + view.warnings.length + view.commands.length > 0 || view.notifications || view.workloads,
+        view.fields.length + view.warnings.length + view.commands.length > 0 ||
+        view.notifications ||
+        view.workloads ||
+        view.isDefined,
     );
 }
 

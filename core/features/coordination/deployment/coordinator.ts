@@ -164,7 +164,10 @@ export class Coordinator {
     if (change.kind === 'deploy' && !engine.current.isStored(change.release)) {
       // A member that takes no code would have to stop its service at the first chunk.
       const exposed = byText(engine.members, (node) => engine.reports.get(node)?.exposure);
-      if (exposed !== '') return this.fail(job, `${describe(proposal.release)} is refused ${exposed}`);
+      // The member may have reloaded its file since that report.
+      if (this.hasLasted(job, exposed !== ''))
+        return this.fail(job, `${describe(proposal.release)} is refused ${exposed}`);
+      if (exposed !== '') return void (progress.waiting = 'all members to accept code');
       const silent = engine.members.filter((node) => !engine.reports.has(node));
       if (silent.length > 0) return void (progress.waiting = `${nodeList(silent)} to report`);
       const stored = engine.current.chunksOf(change.release).length;

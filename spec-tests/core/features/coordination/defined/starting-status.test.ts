@@ -16,6 +16,7 @@ describe('a defined service that replays its log', () => {
       const client = await cluster.settled(connect(cluster.program(2)));
       await cluster.settled(client.service(counter).set());
       cluster.crash(1);
+      cluster.disk(1).trouble = 'slow';
       cluster.start(1);
       const { host } = cluster.node(1);
       expect(host.service('counter')!.isReplaying).to.equal(true);
