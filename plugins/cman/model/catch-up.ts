@@ -56,25 +56,20 @@ export class CatchUp {
   private load(): void {
     if (this.isLoading) return;
     const { membership, read, inUse } = this.dependencies;
-    const file = inUse().version < this.wanted.version ? this.fetched : undefined;
+    const file = this.fetched;
     this.fetched = undefined;
-    this.isLoading = true;
     this.retry.stop();
+    // A reload of all members has brought it there.
+    if (inUse().version >= this.wanted.version) return this.caughtUp(false);
+    this.isLoading = true;
     membership.configurationFailed(true);
     read((next) => {
       if (file !== undefined && this.refuses(next)) this.isBehind();
-      else if (
-        typeof next === 'string' ||
-        (file === undefined ? !this.isInUse(next) : next.version < this.wanted.version)
-      )
-        this.isBehind();
+      else if (typeof next === 'string' || next.version < this.wanted.version) this.isBehind();
+      // A later version in its own file is a draft that nobody has checked, and all other nodes would have to follow it.
+      else if (file === undefined && next.version > this.wanted.version) this.isBehind();
       else next.use((problem) => (problem === undefined ? this.caughtUp(file !== undefined) : this.isBehind()));
     }, file);
-  }
-
-  /** A later version in this node's own file is a draft that nobody has checked. All other nodes would have to follow it. */
-  private isInUse({ version }: Candidate): boolean {
-    return version === Math.max(this.wanted.version, this.dependencies.inUse().version);
   }
 
   private refuses(next: Candidate | string): boolean {

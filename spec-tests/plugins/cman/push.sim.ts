@@ -130,6 +130,19 @@ describe('a pushed cluster.conf', () => {
     expect([...outcomes]).to.have.members([1, 2]);
   });
 
+  it('gives quorum back to an outdated node that takes part in the next reload', async () => {
+    const open = (version: number): string => fileOf(version, '', '<totem token="1000"/>');
+    await form(open(2));
+    cluster.crash(3);
+    cluster.machine(3).configuration = open(1);
+    await cluster.start(3);
+    await cluster.run(5000);
+    for (const id of cluster.nodeIds) cluster.machine(id).configuration = open(3);
+    await cluster.settled(cluster.daemon(1).reload());
+    await cluster.run(1000);
+    await expectEverywhere(open(3), 3);
+  });
+
   it('is neither sent nor fetched over a ring that anyone can read and forge', async () => {
     const open = (version: number): string => fileOf(version, '', '<totem token="1000"/>');
     await form(open(2));
