@@ -300,7 +300,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
 
   syncActivate(): void {
     this.membership.synchronized();
-    if (this.membership.isAhead) this.wait.start(AHEAD_MS);
+    if (this.membership.isAhead && !this.shutdown.hasAnnounced) this.wait.start(AHEAD_MS);
     this.barriers.membersChanged();
     this.updates.membersChanged();
   }
@@ -517,6 +517,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     const cause = this.membership.endWait();
     if (cause === undefined) return;
     this.context.log.log('crit', cause);
+    this.shutdown.withdraw();
     this.control.leave(cause);
   }
 

@@ -198,6 +198,7 @@ export class Membership {
   leaves(sender: number, reason: number): void {
     const node = this.nodes.seen(sender);
     node.leaveReason = reason;
+    this.ahead.delete(node);
     if (node.state === NodeState.MEMBER || node.state === NodeState.DISALLOWED) node.state = NodeState.LEAVING;
     if (!isRemoved(node) || node.state !== NodeState.LEAVING) return;
     // Its votes no longer count, so the quorum has to fall before the ring changes. Clients learn of both with that change.

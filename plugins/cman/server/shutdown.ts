@@ -84,6 +84,12 @@ export class Shutdown {
     this.dependencies.stopDaemon();
   }
 
+  /** Leaves the cluster before the daemon's stop. It is for a node that has no votes to keep until then. */
+  withdraw(): void {
+    this.hasAnnounced = true;
+    this.dependencies.announce(LeaveReason.DOWN, () => undefined);
+  }
+
   /** The handover is complete. */
   finish(done: () => void): void {
     if (this.reason === undefined) return done();

@@ -158,6 +158,9 @@ describe('cman: its configuration', () => {
       /^left: this node has version 2 of the configuration: the cluster uses version 1\. Load the newer one/,
     );
     expect([1, 2].map((id) => cluster.isQuorate(id))).to.deep.equal([true, true]);
+    for (const id of [1, 2]) write(cluster, id, { 'totem.config_version': 2 });
+    await cluster.settled(cluster.client(1).reload());
+    expect((await cluster.settled(cluster.client(1).extra())).totalVotes, 'during its stop').to.equal(2);
   });
 
   for (const [aloneMs, quorate] of [

@@ -133,6 +133,8 @@ class CmanOperator implements Operator {
   private version = 1;
   /** The sequence number of the first ring on which a daemon was a member of the cluster beside others. */
   private readonly joinedAt = new WeakMap<SimDaemon, number>();
+  /** The ring on which a daemon was last reloaded after an exit. Other nodes may have begun their stop before that. */
+  private readonly remediedAt = new WeakMap<SimDaemon, number>();
 
   /** @param amf if AMF runs in place of the resource manager */
   constructor(
@@ -188,7 +190,8 @@ class CmanOperator implements Operator {
     const { exit } = exited;
     if (!exit?.reason.startsWith(`this node has version ${versionOf(exited)} of the configuration`)) return false;
     const wasMember = (daemon: SimDaemon): boolean =>
-      exit.members.includes(daemon.node.nodeId) && (this.joinedAt.get(daemon) ?? Infinity) < exit.ringSeq;
+      exit.members.includes(daemon.node.nodeId) &&
+      Math.max(this.joinedAt.get(daemon) ?? Infinity, this.remediedAt.get(daemon) ?? 0) < exit.ringSeq;
     if ([exited, ...running].some((daemon) => wasMember(daemon) && versionOf(daemon) >= versionOf(exited)))
       return false;
     for (const daemon of running) if (versionOf(daemon) < this.version) void this.reloadAfterExit(daemon);
@@ -198,6 +201,7 @@ class CmanOperator implements Operator {
   /** The exit can interrupt the first reload, whose error then says "try again". */
   private async reloadAfterExit(daemon: SimDaemon): Promise<void> {
     const reload = () => Promise.race([daemon.reload({ force: true }), daemon.ended]);
+    this.remediedAt.set(daemon, daemon.node.orderedRing?.ringId.seq ?? 0);
     this.remedies++;
     await reload()
       .catch(() => (daemon.isRunning ? reload() : undefined))
