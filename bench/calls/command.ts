@@ -48,9 +48,9 @@ async function* linesOf(row: Row, ring: LoopbackRing, options: Options): AsyncIt
   const sizes = sizesOf(row, options);
   let smaller: Point | undefined;
   for (const [place, bytes] of sizes.entries()) {
-    let point = await time(bytes, 1, 0.5, place === 0 && row.via !== 'command' ? 2 : 0.2);
+    let point = await time(bytes, 1, 0.4, place === 0 && row.via !== 'command' ? 1.5 : 0.15);
     // A short sample may have met the compiler, or another program.
-    if (marksOf(point, smaller).length > 0) point = await time(bytes, 1, 1.5);
+    if (marksOf(point, smaller).length > 0) point = await time(bytes, 1, 1, 0.1);
     const rates = [short(1e6 / point.mean)];
     for (const callers of [8, 64]) {
       const largest = row.via === 'command' ? 0 : sizes.findLast((one) => one * callers <= MAX_BYTES_IN_FLIGHT);

@@ -38,6 +38,9 @@ export function setV8Flags(): void {
   setFlagsFromString('--no-concurrent-array-buffer-sweeping');
   // This thread's heap has its limit by now. The flag would override the `resourceLimits` of every later thread.
   setFlagsFromString('--max-old-space-size=0');
+  // V8 derives the room between two full collections from the rate of new objects, but fills it with the bytes of buffers too. A daemon
+  // that keeps large values for a while would get the least room, 8 MiB.
+  setFlagsFromString('--heap-growing-percent=100');
   detachFirstBuffer();
 }
 
