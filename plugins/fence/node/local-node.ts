@@ -66,6 +66,7 @@ export class LocalNode {
   /** Other nodes may count this one as a member. */
   private isAnnounced = false;
   private hasServed = false;
+  private hasMetPeer = false;
   private isPrepared = false;
   /** This node's `membership` message has not been delivered yet. */
   isDeclaring = false;
@@ -155,7 +156,12 @@ export class LocalNode {
    * `LastRun.awaitedPeer`. A node whose managers wait for it could not take that work over.
    */
   awaitsPeer(nodeId: number): boolean {
-    return (this.lastRun.awaitedPeer === nodeId || this.work.awaitsAbsentNodes) && hasRivalPair(this.context);
+    return (this.lastRun.awaitedPeer === nodeId || this.startsBehind) && hasRivalPair(this.context);
+  }
+
+  /** Once a peer has been on its ring, this node sees that peer's failure like any other member. */
+  private get startsBehind(): boolean {
+    return !this.hasMetPeer && this.work.awaitsAbsentNodes;
   }
 
   announce(): Announcement {
@@ -219,6 +225,7 @@ export class LocalNode {
     this.isCurrent = domain !== undefined;
     this.isDeclaring = this.isReentering = false;
     if (domain !== undefined) {
+      this.hasMetPeer ||= domain.members.length > 1;
       this.lastRun.update(domain, true);
       this.dlm.update();
     }
@@ -335,9 +342,7 @@ export class LocalNode {
   /** No event tells this service of an unfreeze, or that an operator has accepted a manager's loss. */
   private get awaitsManager(): boolean {
     const { cases } = this.replica.state();
-    return cases.some(
-      ([nodeId, one]) => this.work.awaitsAbsentNodes || this.executor.delays.awaitsUnfreeze(nodeId, one),
-    );
+    return cases.some(([nodeId, one]) => this.startsBehind || this.executor.delays.awaitsUnfreeze(nodeId, one));
   }
 
   private get hasUnfencedWork(): boolean {

@@ -2,6 +2,7 @@ import type { FenceState, Fencing } from 'chorale/sdk/engine';
 import type { ChoraleNode } from '../../../../core/daemon/node/node.js';
 import { MISSED_CHANGES } from '../../../../core/host/contract/roles.js';
 import type { QuorumEngine } from '../../../../core/services/quorum/engine.js';
+import type { FenceStatus } from '../../../../plugins/fence/status.js';
 
 /** One run of a node's daemon. It shows only what an operator can read in the status. */
 export class Daemon {
@@ -24,6 +25,12 @@ export class Daemon {
 
   get mayStartWork(): boolean {
     return this.fencing?.mayStartWork ?? true;
+  }
+
+  /** The absent nodes that it fences only on request. */
+  get awaitedPeers(): number[] {
+    const { nodes = [] } = (this.fencing as unknown as { readonly status: FenceStatus } | undefined)?.status ?? {};
+    return nodes.filter(({ victim }) => victim?.awaitsPeer).map(({ nodeId }) => nodeId);
   }
 
   /** `chorale accept-loss rgmanager`, which is refused unless the status asks for it. */

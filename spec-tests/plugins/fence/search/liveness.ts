@@ -3,7 +3,7 @@ import { detectionMsOf, votesOf } from './configuration.js';
 import type { Setting } from './history.js';
 import type { Host } from './host.js';
 import { Property } from './properties.js';
-import { perform, repairOf } from './steps.js';
+import { fenceAwaitedPeers, perform, repairOf } from './steps.js';
 import type { World } from './world.js';
 
 const POLL_MS = 500;
@@ -76,7 +76,10 @@ function followStatus(world: World): void {
   const { hosts, setting } = world;
   if (hosts.some((host) => host.isQuorate && world.hasOnlyNewDisks?.(host.ring))) return repairAll(world);
   if (setting.method === 'none') for (const host of hosts) perform(world, 'ack', host);
-  for (const host of hosts) if (host.takesCommands && host.isQuorate) world.acceptLosses?.(host);
+  for (const host of hosts.filter((one) => one.takesCommands && one.isQuorate)) {
+    fenceAwaitedPeers(world, host);
+    world.acceptLosses?.(host);
+  }
 }
 
 function acceptLosses(world: World, { daemon, ring }: Host): void {

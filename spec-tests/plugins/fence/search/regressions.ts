@@ -53,6 +53,10 @@ export const REGRESSIONS: readonly Regression[] = [
     owner: 1,
   })),
   {
+    name: 'a node that lacks the latest definitions fences a peer that it has seen fail',
+    history: 'two_node 2 reboot amf 20 30031 whole file=pcs: jam 1 5, stop 1 10123, drain 1 10000, power 2 settle',
+  },
+  {
     name: 'one node of such a pair starts alone after a power cut of both, also after an earlier fencing',
     history: 'cman_pair 2 reboot rgmanager 20 1: hang 2 settle, power 1 5, power 2 5, start 1 settle',
     owner: 1,

@@ -102,7 +102,7 @@ export const mutations: readonly Mutation[] = [
     property: Property.TWO_CUTS,
     seed: 1,
     file: 'plugins/fence/node/local-node.ts',
-    find: 'this.lastRun.awaitedPeer === nodeId || this.work.awaitsAbsentNodes',
+    find: 'this.lastRun.awaitedPeer === nodeId || this.startsBehind',
     replace: 'false',
   },
   {

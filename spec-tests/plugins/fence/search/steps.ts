@@ -104,6 +104,15 @@ export function repairOf(host: Host): Action | undefined {
 }
 
 /** The daemon may refuse the command, or end before it answers. */
+/** `chorale fence node`, for each absent peer that the host's status awaits. */
+export function fenceAwaitedPeers(world: World, host: Host): void {
+  for (const id of host.daemon!.awaitedPeers) {
+    const { daemon } = world.host(id);
+    if (daemon !== undefined) daemon.isRequested = true;
+    command(world, host, (client) => client.fence(id));
+  }
+}
+
 function command(world: World, host: Host, run: (client: FenceClient) => Promise<void>): void {
   openFence(world.cluster.program(host.id)).then(run).catch(ignore);
 }
