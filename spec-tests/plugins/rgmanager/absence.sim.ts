@@ -25,7 +25,7 @@ describe('rgmanager: a node that has stopped while its peer went on', () => {
     await world.settle();
     world.powerOff(1);
     await startsNothing(world);
-    expect(world.fencings.map(({ node }) => node)).to.deep.equal([1]);
+    expect(world.fencings).to.deep.equal([]);
     return world;
   }
 
@@ -61,6 +61,7 @@ describe('rgmanager: a node that has stopped while its peer went on', () => {
     const accept = (): Promise<string> => acceptLoss(world.cluster.node(2).host, 'rgmanager').catch(String);
     await accept();
     await world.reaches('web', 'started', 2);
+    expect(world.fencings.map(({ node }) => node)).to.deep.equal([1]);
     expect(await accept()).to.contain('waits for no node');
     // After a crash, the fence service would wait for the peer that this node has fenced.
     await world.shutDown(2);
@@ -103,9 +104,8 @@ describe('rgmanager: a node that has stopped while its peer went on', () => {
     const world = await started([service('web')], PAIR);
     for (const nodeId of world.ids) world.powerOff(nodeId);
     await startsNothing(world);
-    await world.cluster.until(() => world.fencings.length > 0, 'the startup fencing');
-    await world.cluster.run(8000);
-    expect(world.actions).to.deep.equal([]);
+    await world.cluster.run(30_000);
+    expect([world.actions, world.fencings]).to.deep.equal([[], []]);
     world.start(1);
     await world.reaches('web', 'started');
   });

@@ -272,16 +272,19 @@ describe('management: a change that would stop work or discard data', () => {
     const file = (version: number, attribute: string): string =>
       `<cluster name="shop" config_version="${version}"><totem secauth="off"/>
       <clusternodes><clusternode name="n1" nodeid="1"/></clusternodes><service name="chorale/rgmanager"/>
-      <rm fencing="no"><service name="shop" unused="1" ${attribute}>
-      <script name="job" file="/etc/init.d/job"/></service></rm></cluster>`;
-    await form(file(1, 'nfslock="1"'));
+      <rm fencing="no"><service name="shop" unused="1">
+      <script name="job" file="/etc/init.d/job" ${attribute}/></service></rm></cluster>`;
+    await form(file(1, 'service_name="a"'));
     await cluster.until(() => running.size === 1, 'the start');
-    cluster.machine(1).configuration = file(2, 'nfslok="1"');
-    await rejects(reload(), /service:shop .* would restart; .*nfslok is ignored; did you mean nfslock.*--force/);
-    cluster.machine(1).configuration = file(2, 'nfslock="1" note="x"');
+    cluster.machine(1).configuration = file(2, 'service_nme="a"');
+    await rejects(
+      reload(),
+      /service:shop .* would restart; .*service_nme is ignored; did you mean service_name.*--force/,
+    );
+    cluster.machine(1).configuration = file(2, 'service_name="a" note="x"');
     await reload();
     await cluster.run(3000);
-    cluster.machine(1).configuration = file(3, 'nfslock="0"');
+    cluster.machine(1).configuration = file(3, 'service_name="b"');
     await reload();
   });
 
