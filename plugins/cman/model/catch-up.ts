@@ -67,9 +67,18 @@ export class CatchUp {
       if (file !== undefined && this.refuses(next)) this.isBehind();
       else if (typeof next === 'string' || next.version < this.wanted.version) this.isBehind();
       // A later version in its own file is a draft that nobody has checked, and all other nodes would have to follow it.
-      else if (file === undefined && next.version > this.wanted.version) this.isBehind();
+      else if (file === undefined && next.version > this.wanted.version && !this.isHeldByMinority) this.isBehind();
       else next.use((problem) => (problem === undefined ? this.caughtUp(file !== undefined) : this.isBehind()));
     }, file);
+  }
+
+  /**
+   * A few nodes have loaded the version while they were cut off, and have not passed their file on. Most members would then stay without
+   * quorum, which is worse than an unchecked file. All members have announced their versions by the second retry.
+   */
+  private get isHeldByMinority(): boolean {
+    const { holders, attempts } = this.wanted;
+    return attempts >= 2 && 2 * holders.size < this.dependencies.membership.nodes.memberIds.length;
   }
 
   private refuses(next: Candidate | string): boolean {
