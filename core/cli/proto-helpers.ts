@@ -3,9 +3,20 @@ const HELPERS: readonly (readonly [calls: string, code: string])[] = [
   [
     'nested(',
     `function nested<T>(writer: protobuf.Writer, message: T, write: (writer: protobuf.Writer, message: T) => void): void {
-  writer.fork();
-  write(writer, message);
-  writer.ldelim();
+  const { gaps } = writer as Writer$;
+  if (gaps === undefined) {
+    writer.fork();
+    write(writer, message);
+    return void writer.ldelim();
+  }
+  // The length includes the fields that are left out, so the writer cannot compute it.
+  const first = gaps.length;
+  const bytes = encodedWith(write, message, gaps);
+  let { length } = bytes;
+  for (let at = first; at < gaps.length; at++) length += gaps[at]!.bytes.length;
+  writer.uint32(length);
+  for (let at = first; at < gaps.length; at++) gaps[at]!.offset += writer.len;
+  writer.raw(bytes);
 }
 `,
   ],
@@ -62,8 +73,32 @@ function wellFormed(value: string, what: string): string {
   ],
   [
     'unlessEmpty(',
-    `function unlessEmpty(writer: protobuf.Writer, tag: number, bytes: Uint8Array): void {
-  if (bytes.length > 0) writer.uint32(tag).bytes(bytes);
+    `/** A shorter field is cheaper to copy than to pass on as a part of its own. */
+const MIN_GAP_BYTES = 1024;
+
+function unlessEmpty(writer: Writer$, tag: number, bytes: Uint8Array): void {
+  if (bytes.length === 0) return;
+  writer.uint32(tag);
+  if (writer.gaps === undefined || bytes.length < MIN_GAP_BYTES) writer.bytes(bytes);
+  else writer.gaps.push({ offset: writer.uint32(bytes.length).len, bytes });
+}
+`,
+  ],
+  [
+    'withParts(',
+    `function withParts<T>(
+  plain: Codec<T>,
+  write: (writer: protobuf.Writer, message: T) => void,
+): Codec<T> & { parts(message: T): Uint8Array[] } {
+  const parts = (message: T): Uint8Array[] => {
+    const gaps: Gap$[] = [];
+    const rest = encodedWith(write, message, gaps);
+    if (gaps.length === 0) return [rest];
+    const all = gaps.flatMap(({ offset, bytes }, at) => [rest.subarray(gaps[at - 1]?.offset ?? 0, offset), bytes]);
+    const { offset } = gaps.at(-1)!;
+    return offset === rest.length ? all : [...all, rest.subarray(offset)];
+  };
+  return { ...plain, parts };
 }
 `,
   ],
@@ -113,15 +148,24 @@ function putWide(writer: protobuf.Writer, value: bigint): void {
   view(bytes: Uint8Array): T;
 }
 
-/** A new writer allocates its buffer, and again whenever that grows. So one is reused, unless it has become large. */
-const idleWriters: protobuf.Writer[] = [];
-const MAX_IDLE_BYTES = 8192;
-
-function takeWriter(): protobuf.Writer {
-  return idleWriters.pop() ?? protobuf.Writer.create();
+/** A long field that belongs at this offset of the encoding. */
+interface Gap$ {
+  offset: number;
+  readonly bytes: Uint8Array;
 }
 
-function finish(writer: protobuf.Writer): Uint8Array {
+/** A writer that has gaps leaves long fields out, and lists them there. */
+type Writer$ = protobuf.Writer & { gaps?: Gap$[] | undefined };
+
+/** A new writer allocates its buffer, and again whenever that grows. So one is reused, unless it has outgrown the longest message. */
+const idleWriters: Writer$[] = [];
+const MAX_IDLE_BYTES = 1088 * 1024;
+
+function encodedWith<T>(write: (writer: protobuf.Writer, message: T) => void, message: T, gaps?: Gap$[]): Uint8Array {
+  const writer: Writer$ = idleWriters.pop() ?? protobuf.Writer.create();
+  writer.gaps = gaps;
+  write(writer, message);
+  writer.gaps = undefined;
   const bytes = writer.finish();
   if (bytes.length <= MAX_IDLE_BYTES) idleWriters.push(writer.reset());
   return bytes;
@@ -134,11 +178,7 @@ function codec<T>(
   holdsBytes: boolean,
 ): Codec<T> {
   return {
-    encode: (message) => {
-      const writer = takeWriter();
-      write(writer, message);
-      return finish(writer);
-    },
+    encode: (message) => encodedWith(write, message),
     // Copy the input once: many small allocations cost the garbage collector more than one large one.
     decode: (bytes) => decoded(name, holdsBytes ? new Uint8Array(toBytes(bytes, name)) : bytes, read),
     view: (bytes) => decoded(name, bytes, read),

@@ -50,8 +50,8 @@ const RANGES: Readonly<Record<string, string>> = {
 
 /**
  * Generates the TypeScript codec of a .proto file: for each message, an interface and a constant with `encode`, `decode` and `view`.
- * `decode` copies bytes fields, so the caller may keep them; `view` returns views of the input. A message whose last field is bytes
- * also has `parts`, which encodes it as a list of chunks without copying that field.
+ * `decode` copies bytes fields, so the caller may keep them; `view` returns views of the input. A message that holds bytes
+ * also has `parts`, which encodes it as a list of chunks without copying the long fields.
  * Bytes may be given as any binary buffer or view, or as a string, which is encoded as UTF-8; anything else throws a TypeError.
  * The codec uses only protobufjs' reader and writer, without reflection or `eval`. Invalid input throws an error named
  * MalformedMessage, which the host attributes to the sender.
@@ -114,7 +114,7 @@ function message(type: protobuf.Type, fileName: string, isStrict: boolean, holds
     ...fields.flatMap((field) => [...comment(field.comment, '  '), `  ${field.declaration};`]),
     '}',
     '',
-    ...codecOf(name, fields, holdsBytes),
+    codecOf(name, holdsBytes),
     '',
     ...writeFunction(name, fields),
     ...readFunction(name, fields),
@@ -160,46 +160,19 @@ function readFunction(name: string, fields: readonly FieldCode[]): string[] {
   ];
 }
 
-/** The trailing bytes field that `parts` does not copy. */
-function tailOf(fields: readonly FieldCode[]): FieldCode | undefined {
-  const last = fields.at(-1)!;
-  return fields.length > 1 && last.bytesTag !== undefined ? last : undefined;
-}
-
 function writeFunction(name: string, fields: readonly FieldCode[]): string[] {
-  const tail = tailOf(fields);
-  const declared = (called: string): string => `function ${called}(writer: protobuf.Writer, message: ${name}): void {`;
-  if (tail === undefined) return [declared(`write$${name}`), ...fields.flatMap((field) => field.write), '}', ''];
   return [
-    declared(`write$${name}`),
-    `  headOf$${name}(writer, message);`,
-    ...tail.write,
-    '}',
-    '',
-    declared(`headOf$${name}`),
-    ...fields.slice(0, -1).flatMap((field) => field.write),
+    `function write$${name}(writer: protobuf.Writer, message: ${name}): void {`,
+    ...fields.flatMap((field) => field.write),
     '}',
     '',
   ];
 }
 
-/** Encode, decode and view; a message that ends with bytes also has `parts`, which does not copy them. */
-function codecOf(name: string, fields: readonly FieldCode[], holdsBytes: boolean): string[] {
+/** Encode, decode and view; a message that holds bytes also has `parts`. */
+function codecOf(name: string, holdsBytes: boolean): string {
   const made = `codec('${name}', write$${name}, read$${name}, ${holdsBytes})`;
-  const tail = tailOf(fields);
-  if (tail === undefined) return [`export const ${name} = ${made};`];
-  return [
-    `export const ${name} = {`,
-    `  ...${made},`,
-    `  parts(message: ${name}): Uint8Array[] {`,
-    '    const writer = takeWriter();',
-    `    headOf$${name}(writer, message);`,
-    `    const tail = toBytes(message.${tail.name}, '${name}.${tail.name}');`,
-    `    if (tail.length > 0) writer.uint32(${tail.bytesTag!}).uint32(tail.length);`,
-    '    return [finish(writer), tail];',
-    '  },',
-    '};',
-  ];
+  return `export const ${name} = ${holdsBytes ? `withParts(${made}, write$${name})` : made};`;
 }
 
 /** The messages that have a bytes field, or contain such a message at any depth. */
@@ -231,8 +204,6 @@ interface FieldCode {
   readonly initial: string | undefined;
   readonly write: readonly string[];
   readonly read: readonly string[];
-  /** The tag of a bytes field that is not optional. */
-  readonly bytesTag: number | undefined;
 }
 
 function describeField(field: protobuf.Field, isStrict: boolean): FieldCode {
@@ -253,7 +224,6 @@ function describeField(field: protobuf.Field, isStrict: boolean): FieldCode {
     const empty = item.missing === undefined ? ` = read$${item.type}(reader, 0)` : '';
     return {
       ...common,
-      bytesTag: undefined,
       // A message may have the name Map.
       declaration: `${name}: globalThis.Map<${key.type}, ${item.type}>`,
       initial: 'new globalThis.Map()',
@@ -266,7 +236,6 @@ function describeField(field: protobuf.Field, isStrict: boolean): FieldCode {
     const push = `${value}.push(${kind.read})`;
     return {
       ...common,
-      bytesTag: undefined,
       declaration: `${name}: ${kind.type}[]`,
       initial: '[]',
       write:
@@ -301,7 +270,6 @@ function describeField(field: protobuf.Field, isStrict: boolean): FieldCode {
         : `  unlessEmpty(writer, ${bytesTag}, ${checkedBytes(field, value)});`,
     ],
     read: reading([`${value} = ${merged}`, ...rivals].join('; '), kind.wire),
-    bytesTag,
   };
 }
 

@@ -170,25 +170,25 @@ export const REPLY_PART = notice<Uint8Array>(2 ** 31 - 1, {
   decode: (bytes) => bytes.slice(),
 });
 
-/** Requests up to this length are encoded without allocation. */
-const SHORT_REQUEST_BYTES = 4096;
+const FIRST_REQUEST_BYTES = 4096;
 export const REQUEST_HEAD_BYTES = REQUEST_HEADER_BYTES + CALL_BYTES;
 
 /** Encodes requests. Each result is valid until the next call. */
 export class RequestWriter {
-  private readonly short = new Uint8Array(SHORT_REQUEST_BYTES);
-  private readonly shortData = new DataView(this.short.buffer);
-  /** The view of the last short request, which often has the length of the next. */
-  private last = this.short;
+  private buffer = allocate(FIRST_REQUEST_BYTES);
+  /** The view of the last request, which often has the length of the next. */
+  private last = this.buffer.bytes;
 
   constructor(private readonly canBatch = false) {}
 
   encode<Q>(operation: Pick<Operation<Q, unknown>, 'id' | 'request'>, call: number, request: Q): Uint8Array {
     const parts = partsOf(operation.request, request);
     const length = lengthOf(parts, REQUEST_HEAD_BYTES);
-    const isShort = length <= SHORT_REQUEST_BYTES;
-    const message = isShort ? this.short : new Uint8Array(length);
-    const data = isShort ? this.shortData : new DataView(message.buffer);
+    // No connection takes a longer request, so its buffer is not kept.
+    const isKept = length <= MAX_CLIENT_MESSAGE_BYTES;
+    if (isKept && length > this.buffer.bytes.length)
+      this.buffer = allocate(Math.min(2 * length, MAX_CLIENT_MESSAGE_BYTES));
+    const { bytes: message, data } = isKept ? this.buffer : allocate(length);
     data.setInt32(0, operation.id, true);
     data.setInt32(8, length, true);
     data.setUint32(REQUEST_HEADER_BYTES, call, true);
@@ -198,7 +198,7 @@ export class RequestWriter {
       message.set(part, at);
       at += part.length;
     }
-    if (!isShort) return message;
+    if (!isKept) return message;
     if (this.last.length !== length) this.last = message.subarray(0, length);
     return this.last;
   }

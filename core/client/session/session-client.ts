@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { requestMessage } from '../protocol/client-message.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
-import { Nothing, viewed, type Notice } from '../protocol/operations.js';
+import { Nothing, local, viewed, type Notice } from '../protocol/operations.js';
 import {
   ClusterError,
   MAX_REQUEST_BYTES,
@@ -59,6 +59,8 @@ const CLOSE_MS = 2000;
 /** Calls fail once the node has refused this user for so long. A script may admit the user just after the daemon's start. */
 const DENIAL_MS = 2000;
 const END = change(SessionChange.END, Nothing, Nothing);
+/** The node takes the batch as bytes. With its own codec, the client copies long changes only into the request. */
+const CHANGES = local(Requests.changes.id, ChangeBatch, Nothing);
 const NO_OPTIONS = {};
 
 /** The client of a `SessionEngine`. It batches calls, reconnects, and repeats what was not answered. */
@@ -401,7 +403,7 @@ export class SessionClient {
     while (this.attaching === 'attached' && channel.isWritable) {
       const batch = this.changes.take(this.attachment);
       if (batch === undefined) break;
-      channel.send(Requests.changes, ChangeBatch.encode(batch));
+      channel.send(CHANGES, batch);
     }
     this.sendCalls(channel, 'read');
   };

@@ -6,9 +6,9 @@ import protobuf from 'protobufjs';
 import { generateCodec } from '../../../../core/cli/proto.js';
 import { ProtoError } from '../../../../core/cli/proto-source.js';
 import { Chunk } from '../../../../core/replication/messages.proto.js';
-import { Everything, Load } from './fixtures/everything.proto.js';
+import { Everything, Load, Loads } from './fixtures/everything.proto.js';
 import { Importing } from './fixtures/importing.proto.js';
-import { anything, bytes, uint32 } from './fixtures/arbitrary.js';
+import { anything, uint32 } from './fixtures/arbitrary.js';
 
 const FIXTURE = resolve(import.meta.dirname, 'fixtures/everything.proto');
 
@@ -106,13 +106,25 @@ describe('codecs from .proto files', () => {
       expect(Everything.view(Buffer.from(encoded.buffer, 0, 0)).aBytes).not.to.be.instanceOf(Buffer);
     });
 
-    it('makes the same message in pieces, and does not copy the bytes at its end', async () => {
+    it('makes the same message in parts, and copies no long field at any depth', async () => {
+      const data = fc.constantFrom(0, 1, 1023, 1024, 20_000).map((length) => new Uint8Array(length).fill(length % 251));
+      const load = fc.record({ kind: uint32, data });
+      const loads = fc.record({ first: data, all: fc.array(load, { maxLength: 4 }), last: uint32 });
+      const outer = fc.tuple(loads, loads).map(([one, inner]) => ({ ...one, inner }));
+      const fieldsOf = ({ first, all, inner }: Loads): Uint8Array[] => [
+        first,
+        ...all.map((one) => one.data),
+        ...(inner ? fieldsOf(inner) : []),
+      ];
       await fc.assert(
-        fc.property(uint32, bytes, (kind, data) => {
-          const parts = Load.parts({ kind, data });
-          expect(parts[1]).to.equal(data);
-          expect(Buffer.concat(parts).equals(Load.encode({ kind, data }))).to.equal(true);
+        fc.property(outer, (message) => {
+          const parts = Loads.parts(message);
+          for (const field of fieldsOf(message)) expect(parts.includes(field)).to.equal(field.length >= 1024);
+          expect(Buffer.concat(parts).equals(Loads.encode(message))).to.equal(true);
         }),
+      );
+      await fc.assert(
+        fc.property(anything, (message) => Buffer.concat(Everything.parts(message)).equals(Everything.encode(message))),
       );
     });
 
