@@ -179,9 +179,15 @@ export class Connection implements ClientChannel, Multicaster {
     return this.open && !this.blocked && this.carrier?.more === true;
   }
 
-  /** Requests that wait in shared memory. One that waits for the ring counts as any number: a few long ones fill that memory. */
+  /** The client can send multicasts without waiting for anything. Any other client waits for its replies, so a pause only delays it. */
+  get canFlood(): boolean {
+    return this.port?.hasBulk === true;
+  }
+
+  /** Requests that wait in shared memory. Those behind one that waits for the ring count as any number: a few long ones fill that memory. */
   get unread(): number {
-    return this.held >= 0 ? Infinity : (this.carrier?.unread ?? 0);
+    const unread = this.carrier?.unread ?? 0;
+    return this.held >= 0 && unread > 0 ? Infinity : unread;
   }
 
   /** Requests wait for the ring, and the client library may have reported them as sent. */

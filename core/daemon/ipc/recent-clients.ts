@@ -10,6 +10,8 @@ const MAX_RECENT = 64;
 export class RecentClients {
   /** For each client, the number of empty polls since its last request. */
   private readonly emptyPolls = new Map<Connection, number>();
+  /** Those of them that can flood. */
+  private readonly senders = new Set<Connection>();
   private readonly pauses: FloodPauses | undefined;
 
   /** `cpus` is given if the daemon has a higher scheduling priority than its clients. */
@@ -22,16 +24,19 @@ export class RecentClients {
 
   /** Call before serving: lets the requests of a flooding client accumulate. */
   pauseForFlood(): void {
-    if (this.emptyPolls.size > 0) this.pauses?.pauseIfWorthIt();
+    if (this.senders.size > 0) this.pauses?.pauseIfWorthIt();
   }
 
   /** Marks a client as active. */
   note(connection: Connection): void {
-    if (this.emptyPolls.size < MAX_RECENT) this.emptyPolls.set(connection, 0);
+    if (this.emptyPolls.size >= MAX_RECENT) return;
+    this.emptyPolls.set(connection, 0);
+    if (connection.canFlood) this.senders.add(connection);
   }
 
   forget(connection: Connection): void {
     this.emptyPolls.delete(connection);
+    this.senders.delete(connection);
   }
 
   /** Serves the requests that are already in shared memory, so that their messages leave with a token that may have just arrived. False: there were none. */
@@ -43,14 +48,14 @@ export class RecentClients {
         this.serveOne(connection);
         served = true;
       } else if (emptyPolls < MAX_EMPTY_POLLS) this.emptyPolls.set(connection, emptyPolls + 1);
-      else this.emptyPolls.delete(connection);
+      else this.forget(connection);
     }
     return served;
   }
 
   private get maxUnread(): number {
     let max = 0;
-    for (const connection of this.emptyPolls.keys()) max = Math.max(max, connection.unread);
+    for (const connection of this.senders) max = Math.max(max, connection.unread);
     return max;
   }
 }
