@@ -197,6 +197,8 @@ export class CkptCheckpoint {
       bytes,
     );
     if (error !== SaErrorCode.OK) throw new CkptVectorError(error, element, cause);
+    const only = sizes.length === 1 ? byteView(ioVector[0]!.dataBuffer) : undefined;
+    if (rest !== 0 && only !== undefined) return [await this.rest(data, sizes, rest, only.subarray(0, sizes[0]))];
     const whole = rest === 0 ? data : await this.rest(data, sizes, rest);
     let at = 0;
     return sizes.map((size, index) => {
@@ -264,8 +266,12 @@ export class CkptCheckpoint {
   }
 
   /** @internal Fetches the data that did not fit in a reply. */
-  async rest(first: Uint8Array, sizes: readonly number[], rest: number): Promise<Uint8Array> {
-    const whole = new Uint8Array(sizes.reduce((sum, size) => sum + size, 0));
+  async rest(
+    first: Uint8Array,
+    sizes: readonly number[],
+    rest: number,
+    whole: Uint8Array = new Uint8Array(sizes.reduce((sum, size) => sum + size, 0)),
+  ): Promise<Uint8Array> {
     whole.set(first);
     for (let at = first.length; at < whole.length;) {
       const { data } = await this.ckpt.request(Operations.readRest, { rest, offset: at });

@@ -18,9 +18,10 @@ import {
 } from 'chorale/sdk/library';
 import { checkAttributes, type CreationAttributes } from './attributes.js';
 import { CkptCheckpoint } from './ckpt-checkpoint.js';
+import { lengthOf } from './copy.js';
 import type { CkptSectionIteration } from './section-iteration.js';
 import type { OpenReply, OpenRequest } from './messages.proto.js';
-import { OpenFlags, Operations, PART_BYTES, SERVICE, changed, replaced } from './protocol.js';
+import { OpenFlags, Operations, PARTS_IN_FLIGHT, PART_BYTES, SERVICE, changed, replaced } from './protocol.js';
 import { toWire } from './records.js';
 import { checkOpenFlags } from './space.js';
 
@@ -166,11 +167,22 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
   }
 
   async #requestInParts<Q, R>(operation: Operation<Q, R>, request: Q): Promise<R> {
-    const body = operation.request.encode(request);
+    // The program may change its buffers as soon as the call has returned its promise.
+    const body = joinedInSpare(operation.request.parts!(request));
     const transfer = this.number();
-    for (let at = 0; at < body.length; at += PART_BYTES) {
-      await this.call(Operations.part, { transfer, data: body.subarray(at, at + PART_BYTES) });
+    const parts = Array.from({ length: Math.ceil(body.length / PART_BYTES) }, (_, at) => ({
+      transfer,
+      data: body.subarray(at * PART_BYTES, (at + 1) * PART_BYTES),
+      size: body.length,
+    }));
+    try {
+      await this.callEach(Operations.part, parts, PARTS_IN_FLIGHT);
+    } catch (thrown) {
+      // No long request has this operation, so the service discards the parts that it has.
+      await this.insist(Operations.whole, { transfer, operation: Operations.whole.id });
+      throw thrown;
     }
+    spare = new WeakRef(body.buffer);
     const { reply } = await this.call(Operations.whole, { transfer, operation: operation.id });
     return operation.reply.decode(reply);
   }
@@ -233,6 +245,26 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
     this.opened.set(number, checkpoint);
     return checkpoint;
   }
+}
+
+/** The memory of the last long request. V8 would answer a new buffer of several megabytes with a full collection. */
+let spare: WeakRef<ArrayBuffer> | undefined;
+
+function joinedInSpare(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const length = lengthOf(parts);
+  const kept = spare?.deref();
+  spare = undefined;
+  const whole = new Uint8Array(
+    kept !== undefined && kept.byteLength >= length ? kept : new ArrayBuffer(length),
+    0,
+    length,
+  );
+  let at = 0;
+  for (const part of parts) {
+    whole.set(part, at);
+    at += part.length;
+  }
+  return whole;
 }
 
 function checkedName(name: SaName): Uint8Array {

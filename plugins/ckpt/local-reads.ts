@@ -7,8 +7,12 @@ import { PART_BYTES } from './protocol.js';
 
 interface Reader {
   readonly iterations: Map<number, Iteration>;
-  /** Copies of the data of large reads, kept until the client has fetched them. */
-  readonly rests: Map<number, Uint8Array>;
+  /** The data of large reads, kept until the client has fetched them. */
+  readonly rests: Map<number, Rest>;
+}
+
+interface Rest {
+  data: Uint8Array;
 }
 
 /** Maximum bytes that one client may read at once or have unfetched; more is ERR_NO_RESOURCES. */
@@ -19,30 +23,50 @@ const MAX_ITERATIONS = 1000;
 /** Per-node state of local clients: large reads in progress, and iterations. */
 export class LocalReads {
   private readonly readers = new Map<OwnerId, Reader>();
+  /** The rests that are views of a section. They are copied only if a write comes before the client has fetched them. */
+  private readonly views = new Set<Rest>();
   private lastRest = BELOW_WRAP;
 
-  /** Concatenates the data for one reply. Data that does not fit is kept under the number `rest`. */
+  /** No section's memory may change before `copyViews`. */
+  get hasViews(): boolean {
+    return this.views.size > 0;
+  }
+
+  *copyViews(): Steps {
+    for (const rest of this.views) {
+      rest.data = yield* concatInSteps([rest.data]);
+      this.views.delete(rest);
+    }
+  }
+
+  /** Joins the data for a reply that is sent at once. Data that does not fit is kept under the number `rest`. */
   *collect(owner: OwnerId, parts: readonly Uint8Array[]): Steps<{ data: Uint8Array; rest: number }> {
     const length = lengthOf(parts);
     const { rests } = this.reader(owner);
-    const waiting = rests.size && [...rests.values()].reduce((sum, { length }) => sum + length, 0);
+    const waiting = rests.size && [...rests.values()].reduce((sum, { data }) => sum + data.length, 0);
     if (waiting + length > MAX_READ_BYTES) {
       throw new SaError('ERR_NO_RESOURCES', `a client can read at most ${MAX_READ_BYTES} bytes at a time`);
     }
-    const data = yield* concatInSteps(parts);
+    const isView = parts.length === 1;
+    const data = isView ? parts[0]! : yield* concatInSteps(parts);
     if (length <= PART_BYTES) return { data, rest: 0 };
     const rest = (this.lastRest = nextNumber(this.lastRest, rests));
-    rests.set(rest, data);
+    const kept = { data };
+    rests.set(rest, kept);
+    if (isView) this.views.add(kept);
     return { data: data.subarray(0, PART_BYTES), rest };
   }
 
   /** Returns a chunk of a large read, and frees the read with its last chunk. Throws ERR_NOT_EXIST. */
   rest(owner: OwnerId, rest: number, offset: number): Uint8Array {
     const { rests } = this.reader(owner);
-    const data = rests.get(rest);
-    if (data === undefined) throw new SaError('ERR_NOT_EXIST', 'there is no such read');
-    if (offset + PART_BYTES >= data.length) rests.delete(rest);
-    return data.subarray(offset, offset + PART_BYTES);
+    const kept = rests.get(rest);
+    if (kept === undefined) throw new SaError('ERR_NOT_EXIST', 'there is no such read');
+    if (offset + PART_BYTES >= kept.data.length) {
+      rests.delete(rest);
+      this.views.delete(kept);
+    }
+    return kept.data.subarray(offset, offset + PART_BYTES);
   }
 
   /** Throws ERR_NO_RESOURCES. */
@@ -82,6 +106,7 @@ export class LocalReads {
   }
 
   clientGone(owner: OwnerId): void {
+    for (const rest of this.readers.get(owner)?.rests.values() ?? []) this.views.delete(rest);
     this.readers.delete(owner);
   }
 

@@ -61,7 +61,7 @@ export const Operations = {
   iterate: ordered(16, IterateRequest, Nothing),
   iterateNext: local(17, NextRequest, NextReply),
   iterateEnd: local(18, IterationRequest, Nothing),
-  part: ordered(19, PartRequest, Nothing),
+  part: ordered(19, PartRequest, Nothing, { inPlace: true }),
   whole: ordered(20, WholeRequest, WholeReply, safe),
   track: local(21, TrackRequest, Nothing),
   trackStop: local(22, HandleRequest, Nothing),
@@ -104,6 +104,8 @@ export const SA_CKPT_GENERATED_SECTION_ID = new Uint8Array(0);
 
 /** Larger requests and read results are split into parts of this size. */
 export const PART_BYTES = 128 * 1024;
+/** So many fit into the memory that a client shares with its daemon, so none has to poll for room. */
+export const PARTS_IN_FLIGHT = 6;
 
 /** The most sections in one reply to an iteration or a follower. */
 export const MAX_BATCH = 1024;

@@ -5,6 +5,8 @@ import { copyInSteps } from './copy.js';
 const EMPTY = new Uint8Array(0);
 /** Maximum spare capacity that a section allocates for growth. */
 const MAX_SPARE_BYTES = 16 * 1024 * 1024;
+/** A longer copy would take too long for one step. */
+const MAX_IN_PLACE_BYTES = 16 * 1024 * 1024;
 
 /** Receives a section's copy before its next change. It is weak, because nothing reports that a snapshot has been abandoned. */
 export type Originals = WeakRef<Map<Section, Section>>;
@@ -97,6 +99,18 @@ export class Section {
     this.bytes = data;
     this.size = data.length;
     this.isShared = false;
+  }
+
+  /**
+   * Replaces the content in the section's own memory, which only a full garbage collection would free. Returns false, and changes
+   * nothing, if that memory does not fit.
+   */
+  overwriteInPlace(data: Uint8Array): boolean {
+    const { length } = this.bytes;
+    if (this.isShared || data.length > Math.min(length, MAX_IN_PLACE_BYTES) || 2 * data.length < length) return false;
+    this.bytes.set(data);
+    this.size = data.length;
+    return true;
   }
 
   /** Writes within the present content. Returns false, and changes nothing, if that needs new memory. */

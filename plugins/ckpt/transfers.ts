@@ -1,6 +1,6 @@
 import { SaError } from 'chorale/sdk/library';
-import type { OwnerId } from 'chorale/sdk/engine';
-import { lengthOf } from './copy.js';
+import type { OwnerId, Steps } from 'chorale/sdk/engine';
+import { concatInSteps } from './copy.js';
 
 export interface Transfer {
   readonly owner: OwnerId;
@@ -8,45 +8,82 @@ export interface Transfer {
   readonly parts: Uint8Array[];
 }
 
+interface Incomplete extends Transfer {
+  /** Has the announced length of the request. The parts are views of it as far as they fit, and then need no joining. */
+  readonly whole: Uint8Array;
+  length: number;
+  /** A snapshot or a merge may still read the parts. */
+  isShared: boolean;
+}
+
+/** A request that has arrived in parts. */
+export interface Reassembled {
+  readonly body: Uint8Array;
+  /** Frees the body, which has lived too long for a minor garbage collection. Nothing may have a view of it. */
+  free(): void;
+}
+
 /** Maximum bytes of incomplete requests per client; more is ERR_NO_RESOURCES. */
 const MAX_TRANSFER_BYTES = 256 * 1024 * 1024;
 
 /** Reassembles requests that are too large for one message. Each is applied as one operation, so that no reader sees half of it. */
 export class Transfers {
-  private readonly transfers = new Map<string, Transfer>();
-  private readonly bytes = new Map<OwnerId, number>();
+  private readonly transfers = new Map<string, Incomplete>();
+  /** By client. `announced` is not replicated, and must affect no result. */
+  private readonly totals = new Map<OwnerId, { count: number; received: number; announced: number }>();
 
-  /** Throws ERR_NO_RESOURCES, and then discards the transfer. */
-  part(owner: OwnerId, transfer: number, data: Uint8Array): void {
-    const key = `${owner}/${transfer}`;
-    const bytes = (this.bytes.get(owner) ?? 0) + data.length;
-    if (bytes > MAX_TRANSFER_BYTES) {
-      this.take(owner, transfer);
+  /** Copies the data. Throws ERR_NO_RESOURCES, and then discards the transfer. */
+  part(owner: OwnerId, transfer: number, data: Uint8Array, announced = 0): void {
+    const total = this.totals.get(owner) ?? { count: 0, received: 0, announced: 0 };
+    if (total.received + data.length > MAX_TRANSFER_BYTES) {
+      this.remove(owner, transfer);
       throw new SaError('ERR_NO_RESOURCES', `a client can send at most ${MAX_TRANSFER_BYTES} bytes at a time`);
     }
-    this.bytes.set(owner, bytes);
-    const known = this.transfers.get(key);
-    if (known === undefined) this.transfers.set(key, { owner, transfer, parts: [data] });
-    else known.parts.push(data);
+    const key = `${owner}/${transfer}`;
+    let known = this.transfers.get(key);
+    if (known === undefined) {
+      const whole = new Uint8Array(total.announced + announced <= MAX_TRANSFER_BYTES ? announced : 0);
+      this.transfers.set(key, (known = { owner, transfer, parts: [], whole, length: 0, isShared: false }));
+      this.totals.set(owner, total);
+      total.count++;
+      total.announced += whole.length;
+    }
+    const { whole, length: start } = known;
+    known.length += data.length;
+    total.received += data.length;
+    const part = known.length <= whole.length ? whole.subarray(start, known.length) : new Uint8Array(data.length);
+    part.set(data);
+    known.parts.push(part);
   }
 
-  /** Removes and returns the parts of a request, or undefined if it is unknown. */
-  take(owner: OwnerId, transfer: number): Uint8Array[] | undefined {
+  /** Removes and returns a request, or undefined if it is unknown. */
+  *take(owner: OwnerId, transfer: number): Steps<Reassembled | undefined> {
+    const known = this.remove(owner, transfer);
+    if (known === undefined) return undefined;
+    const body = known.length === known.whole.length ? known.whole : yield* concatInSteps(known.parts);
+    return { body, free: () => void (known.isShared || (body.buffer as ArrayBuffer).transfer(0)) };
+  }
+
+  *values(): Generator<Transfer, void> {
+    for (const transfer of this.transfers.values()) {
+      transfer.isShared = true;
+      yield transfer;
+    }
+  }
+
+  ownersGone(isGone: (owner: OwnerId) => boolean): void {
+    for (const { owner, transfer } of [...this.transfers.values()]) if (isGone(owner)) this.remove(owner, transfer);
+  }
+
+  private remove(owner: OwnerId, transfer: number): Incomplete | undefined {
     const key = `${owner}/${transfer}`;
     const known = this.transfers.get(key);
     if (known === undefined) return undefined;
     this.transfers.delete(key);
-    const left = this.bytes.get(owner)! - lengthOf(known.parts);
-    if (left === 0) this.bytes.delete(owner);
-    else this.bytes.set(owner, left);
-    return known.parts;
-  }
-
-  values(): IterableIterator<Transfer> {
-    return this.transfers.values();
-  }
-
-  ownersGone(isGone: (owner: OwnerId) => boolean): void {
-    for (const { owner, transfer } of [...this.transfers.values()]) if (isGone(owner)) this.take(owner, transfer);
+    const total = this.totals.get(owner)!;
+    total.received -= known.length;
+    total.announced -= known.whole.length;
+    if (--total.count === 0) this.totals.delete(owner);
+    return known;
   }
 }

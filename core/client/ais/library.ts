@@ -289,6 +289,22 @@ export abstract class AisHandle<C extends object> {
     }
   }
 
+  /** @internal Sends the requests in order, while fewer than `window` have no reply. Rejects like `call`, with the first error. */
+  protected async callEach<Q>(operation: Operation<Q, unknown>, requests: Iterable<Q>, window: number): Promise<void> {
+    const outcomes: Promise<SaError | undefined>[] = [];
+    const awaitOldest = async (): Promise<void> => {
+      const error = await outcomes.shift();
+      if (error !== undefined) throw withCallerStack(error);
+    };
+    for (const request of requests) {
+      if (outcomes.length === window) await awaitOldest();
+      const { promise, resolve } = Promise.withResolvers<SaError | undefined>();
+      while (!this.#askIfRoom(operation, request, resolve)) await this.#within(Infinity, this.#connection.writable());
+      outcomes.push(promise);
+    }
+    while (outcomes.length > 0) await awaitOldest();
+  }
+
   /**
    * Retries a request while the service is busy, for cleanup that others depend on, such as undoing a call that timed out. Resolves
    * when the request succeeds or is refused.
@@ -389,6 +405,10 @@ export abstract class AisHandle<C extends object> {
   }
 
   #ask<Q>(operation: Operation<Q, unknown>, request: Q, done: Done): void {
+    if (!this.#askIfRoom(operation, request, done)) throw new SendQueueFull();
+  }
+
+  #askIfRoom<Q>(operation: Operation<Q, unknown>, request: Q, done: Done): boolean {
     this.check();
     const call = (this[LAST_CALL] = nextNumber(this[LAST_CALL], this.#calls, CALLS));
     const message = this.#requests.encode(operation, call, request);
@@ -396,9 +416,11 @@ export abstract class AisHandle<C extends object> {
       this.#send(message);
     } catch (thrown) {
       const error = saErrorOf(thrown);
-      throw error.spec === 'SA_AIS_ERR_TRY_AGAIN' ? new SendQueueFull() : error;
+      if (error.spec === 'SA_AIS_ERR_TRY_AGAIN') return false;
+      throw error;
     }
     this.#calls.set(call, done);
+    return true;
   }
 
   #send(message: Uint8Array): void {

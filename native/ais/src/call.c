@@ -11,6 +11,8 @@ enum {
     /* Maximum time that an asynchronous call waits for room to send. */
     START_TIMEOUT = 100000000,
     RETRY_PAUSE = 10000000,
+    /* So many parts of a long request fit into the memory that is shared with the daemon, so none has to poll for room. */
+    CALLS_IN_FLIGHT = 6,
     /* Call numbers wrap around here, as the service expects. */
     CALLS = 1 << 30,
     /* A call that waits for room is in no list yet, so the lists are searched again after so many calls. */
@@ -148,26 +150,70 @@ int64_t deadline_of(SaTimeT timeout) {
     return timeout >= WIRE_NEVER - now ? WIRE_NEVER : now + timeout;
 }
 
+/* After success, the caller must wait for the reply, or else abandon the call. */
+static SaAisErrorT send_waiting(struct session *session, const struct operation *operation, const void *request,
+                                struct waiting *waiting, int64_t deadline) {
+    waiting->call = (struct call){.is_expected = true, .ended = waiting_ended};
+    waiting->done = false;
+    struct proto_parts parts;
+    TRY(write_request(session, operation, request, &waiting->call, &parts));
+    SaAisErrorT error = send_until(session, &parts, &waiting->call, deadline);
+    proto_parts_free(&parts);
+    return error;
+}
+
+static void abandon_waiting(struct session *session, struct waiting *waiting) {
+    if (waiting->done) return;
+    session->expects_silent_events = true;
+    take_call(session, waiting->call.number);
+    requests_take_back(session, waiting->call.number);
+}
+
+static SaAisErrorT await_reply(struct session *session, struct waiting *waiting, int64_t deadline) {
+    SaAisErrorT error = session_wait(session, is_done, waiting, deadline);
+    if (error == SA_AIS_OK) return waiting->error;
+    abandon_waiting(session, waiting);
+    return error;
+}
+
+/* This thread receives the replies itself, so the watcher need not wake for them. */
+static void begin_waiting(struct session *session) {
+    session->sync_calls++;
+    selection_update(session);
+}
+
 static SaAisErrorT call_and_wait(struct session *session, const struct operation *operation, const void *request,
                                  SaTimeT timeout, session_arrived *arrived, void *about) {
     if (timeout < 0) return SA_AIS_ERR_INVALID_PARAM;
     TRY(session_state(session));
     if (timeout == 0) return SA_AIS_ERR_TIMEOUT;
-    struct waiting waiting = {.call = {.is_expected = true, .ended = waiting_ended}, .arrived = arrived, .about = about};
-    struct proto_parts parts;
-    TRY(write_request(session, operation, request, &waiting.call, &parts));
+    struct waiting waiting = {.arrived = arrived, .about = about};
     int64_t deadline = deadline_of(timeout);
-    /* This thread receives the reply itself, so the watcher need not wake for it. */
-    session->sync_calls++;
-    selection_update(session);
-    SaAisErrorT error = send_until(session, &parts, &waiting.call, deadline);
-    proto_parts_free(&parts);
-    if (error == SA_AIS_OK) error = session_wait(session, is_done, &waiting, deadline);
+    begin_waiting(session);
+    SaAisErrorT error = send_waiting(session, operation, request, &waiting, deadline);
+    if (error == SA_AIS_OK) error = await_reply(session, &waiting, deadline);
     session->sync_calls--;
-    if (error == SA_AIS_OK) return waiting.error;
-    session->expects_silent_events = true;
-    take_call(session, waiting.call.number);
-    requests_take_back(session, waiting.call.number);
+    return error;
+}
+
+SaAisErrorT session_call_each(struct session *session, const struct operation *operation, session_next *next, void *about) {
+    struct waiting window[CALLS_IN_FLIGHT] = {0};
+    size_t sent = 0, answered = 0;
+    SaAisErrorT error = SA_AIS_OK;
+    selection_resume(session);
+    begin_waiting(session);
+    for (const void *request; error == SA_AIS_OK && (request = next(about)) != NULL;) {
+        if (sent - answered == CALLS_IN_FLIGHT) error = await_reply(session, &window[answered++ % CALLS_IN_FLIGHT], WIRE_NEVER);
+        if (error == SA_AIS_OK) error = send_waiting(session, operation, request, &window[sent % CALLS_IN_FLIGHT], WIRE_NEVER);
+        if (error == SA_AIS_OK) sent++;
+    }
+    while (answered < sent) {
+        struct waiting *oldest = &window[answered++ % CALLS_IN_FLIGHT];
+        if (error == SA_AIS_OK) error = await_reply(session, oldest, WIRE_NEVER);
+        else abandon_waiting(session, oldest);
+    }
+    session->sync_calls--;
+    if (error == SA_AIS_ERR_LIBRARY) session->is_loss_known = true;
     return error;
 }
 

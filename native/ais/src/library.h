@@ -216,6 +216,12 @@ typedef SaAisErrorT session_arrived(void *about, const void *reply);
 SaAisErrorT session_call(struct session *session, const struct operation *operation, const void *request,
                          SaTimeT timeout, session_arrived *arrived, void *about);
 
+/* Returns the next request, which must stay valid until it is called again, or NULL after the last. */
+typedef const void *session_next(void *about);
+
+/* Like session_call without timeout and reply, for several requests. It sends them in order, and a few ahead of the replies. */
+SaAisErrorT session_call_each(struct session *session, const struct operation *operation, session_next *next, void *about);
+
 /* A session_call without timeout and reply, for an object or a session. library_call takes the lock itself. */
 SaAisErrorT object_call(void *object, const struct operation *operation, const void *request);
 SaAisErrorT library_call(const struct library *library, SaUint64T handle, const struct operation *operation,

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { SA_TIME_END, SaErrorCode, type Operation, type ServiceConnection } from 'chorale/sdk';
-import { decodeEvent, RequestWriter } from '../../../core/client/protocol/operations.js';
+import { SA_TIME_END, SaErrorCode } from 'chorale/sdk';
 import type { OpenRequest } from '../../../plugins/ckpt/messages.proto.js';
 import { Operations } from '../../../plugins/ckpt/protocol.js';
 import { toWire } from '../../../plugins/ckpt/records.js';
 import { A1, CkptCluster, RWC, bytes } from './cluster.js';
+import { Rogue } from './rogue.js';
 
 const {
   ERR_INVALID_PARAM: INVALID_PARAM,
@@ -15,38 +15,6 @@ const {
   ERR_NOT_EXIST: NOT_EXIST,
   ERR_NO_RESOURCES: NO_RESOURCES,
 } = SaErrorCode;
-
-/** A client that keeps to no library: the engine is asked directly. */
-class Rogue {
-  private call = 0;
-  private readonly waiting = new Map<number, (error: number, body: Uint8Array) => void>();
-
-  constructor(
-    private readonly all: CkptCluster,
-    private readonly connection: ServiceConnection,
-  ) {
-    connection.onEvent((message) => {
-      const event = decodeEvent(message);
-      if (event.kind === 'completion') this.waiting.get(event.call)?.(event.error, event.body);
-    });
-  }
-
-  /** The error that the engine answers with, and the reply. */
-  async ask<Q, R>(operation: Operation<Q, R>, request: Q): Promise<{ error: number; reply: R | undefined }> {
-    const call = ++this.call;
-    const answer = new Promise<{ error: number; reply: R | undefined }>((resolve) => {
-      this.waiting.set(call, (error, body) =>
-        resolve({ error, reply: error === SaErrorCode.OK ? operation.reply.decode(body) : undefined }),
-      );
-    });
-    this.connection.send(new RequestWriter().encode(operation, call, request));
-    return this.all.settled(answer);
-  }
-
-  async error<Q>(operation: Operation<Q, unknown>, request: Q): Promise<number> {
-    return (await this.ask(operation, request)).error;
-  }
-}
 
 describe('CKPT engine and a hostile client', () => {
   it('refuses what no library would send, harms nobody and stays the same on every node', async () => {
@@ -99,7 +67,7 @@ describe('CKPT engine and a hostile client', () => {
     // Parts that make no request.
     expect(await rogue.error(Operations.whole, { transfer: 1, operation: 9 })).to.equal(INVALID_PARAM);
     for (const operation of [9, 0, 99]) {
-      await rogue.ask(Operations.part, { transfer: 1, data: new Uint8Array([255, 255, 255]) });
+      await rogue.ask(Operations.part, { transfer: 1, data: new Uint8Array([255, 255, 255]), size: 0 });
       expect(await rogue.error(Operations.whole, { transfer: 1, operation })).to.equal(INVALID_PARAM);
     }
 

@@ -1,5 +1,6 @@
 /* Requests that are too long for one message. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "ckpt.h"
 
@@ -29,30 +30,56 @@ static SaAisErrorT whole_arrived(void *about, const void *message) {
     return error;
 }
 
-/* Encodes a message into one buffer. Returns NULL if memory runs out. */
-static uint8_t *written(const struct proto_type *type, const void *message, size_t *length) {
-    struct proto_parts parts;
-    if (!proto_write(type, message, 0, &parts)) return NULL;
-    uint8_t *body = malloc(parts.length);
-    if (body != NULL) *length = proto_join(body, parts.parts, parts.count);
-    proto_parts_free(&parts);
-    return body;
+/* Cuts an encoded request into parts. */
+struct cutter {
+    struct proto_parts encoded;
+    /* The position in it. */
+    size_t at;
+    size_t offset;
+    /* For a part that has several pieces of the encoding. */
+    uint8_t *joined;
+    struct ckpt_part_request part;
+};
+
+static const void *next_part(void *about) {
+    struct cutter *cutter = about;
+    struct proto_bytes *data = &cutter->part.data;
+    *data = (struct proto_bytes){cutter->joined, 0};
+    while (data->length < PART_BYTES && cutter->at < cutter->encoded.count) {
+        const struct iovec *piece = &cutter->encoded.parts[cutter->at];
+        const uint8_t *from = (const uint8_t *)piece->iov_base + cutter->offset;
+        size_t left = piece->iov_len - cutter->offset, room = PART_BYTES - data->length;
+        size_t some = left < room ? left : room;
+        if (some == PART_BYTES) data->data = from;
+        else memcpy(cutter->joined + data->length, from, some);
+        data->length += some;
+        cutter->offset = some == left ? 0 : cutter->offset + some;
+        if (some == left) cutter->at++;
+    }
+    return data->length > 0 ? &cutter->part : NULL;
+}
+
+static SaAisErrorT send_parts(struct session *session, uint32_t transfer, const struct proto_type *type, const void *request) {
+    struct cutter cutter = {.part = {.transfer = transfer}};
+    if (!proto_write(type, request, 0, &cutter.encoded)) return SA_AIS_ERR_NO_MEMORY;
+    cutter.part.size = cutter.encoded.length;
+    cutter.joined = malloc(PART_BYTES);
+    SaAisErrorT error = cutter.joined == NULL ? SA_AIS_ERR_NO_MEMORY : session_call_each(session, &CKPT_PART, next_part, &cutter);
+    free(cutter.joined);
+    proto_parts_free(&cutter.encoded);
+    return error;
 }
 
 SaAisErrorT long_call(struct session *session, const struct operation *operation, const void *request, size_t length,
                       session_arrived *arrived, void *about) {
     if (!is_long(length)) return session_call(session, operation, request, SA_TIME_END, arrived, about);
-    uint8_t *body = written(operation->request, request, &length);
-    if (body == NULL) return SA_AIS_ERR_NO_MEMORY;
     uint32_t transfer = session_number(session);
-    SaAisErrorT error = SA_AIS_OK;
-    for (size_t at = 0; at < length && error == SA_AIS_OK; at += PART_BYTES) {
-        size_t left = length - at;
-        struct ckpt_part_request part = {transfer, {body + at, left < PART_BYTES ? left : PART_BYTES}};
-        error = object_call(session, &CKPT_PART, &part);
+    SaAisErrorT error = send_parts(session, transfer, operation->request, request);
+    if (error != SA_AIS_OK) {
+        /* No long request has this operation, so the service discards the parts that it has. */
+        session_call_background(session, &CKPT_WHOLE, &(struct ckpt_whole_request){transfer, CKPT_WHOLE.id});
+        return error;
     }
-    free(body);
-    if (error != SA_AIS_OK) return error;
     struct ckpt_whole_request all = {transfer, operation->id};
     struct whole whole = {operation, arrived, about};
     return session_call(session, &CKPT_WHOLE, &all, SA_TIME_END, whole_arrived, &whole);

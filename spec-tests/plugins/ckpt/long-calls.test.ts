@@ -1,0 +1,73 @@
+import { expect } from 'chai';
+import { SaErrorCode } from 'chorale/sdk';
+import { WriteReply, WriteRequest } from '../../../plugins/ckpt/messages.proto.js';
+import { Operations, PART_BYTES } from '../../../plugins/ckpt/protocol.js';
+import { A1, CkptCluster, READ, WRITE, bytes, text } from './cluster.js';
+import { Rogue } from './rogue.js';
+
+const SIZE = 2.5 * PART_BYTES;
+const LARGE = { ...A1, maxSectionSize: 40 * PART_BYTES, checkpointSize: 160 * PART_BYTES };
+
+async function started() {
+  const all = await CkptCluster.of([1, 2]);
+  const checkpoint = await (await all.process(2)).open('C', LARGE);
+  await all.create(checkpoint, 's', 'a'.repeat(SIZE));
+  const rogue = new Rogue(all, all.ais.cluster.node(1).connect('ckpt'));
+  await rogue.ask(Operations.open, { handle: 1, name: bytes('C'), flags: READ | WRITE, track: false });
+  return { all, checkpoint, rogue };
+}
+
+describe('CKPT calls that exceed one message', function () {
+  this.timeout(20_000);
+
+  for (const change of ['a short write', 'a long write', 'an overwrite'])
+    it(`reads a section as it was at the call, although ${change} comes before the last part`, async () => {
+      const { all, checkpoint, rogue } = await started();
+      const { reply } = await rogue.ask(Operations.read, { handle: 1, elements: [{ id: bytes('s'), offset: 0 }] });
+      if (change === 'an overwrite') await all.settled(checkpoint.sectionOverwrite('s', 'b'.repeat(SIZE)));
+      else if (change === 'a long write') await all.write(checkpoint, 's', 'b'.repeat(SIZE));
+      else await all.write(checkpoint, 's', 'b', SIZE - 1);
+      let read = text(reply!.data);
+      while (read.length < SIZE)
+        read += text((await rogue.ask(Operations.readRest, { rest: reply!.rest, offset: read.length })).reply!.data);
+      expect([read === 'a'.repeat(SIZE), (await all.read(checkpoint, 's')).at(-1)]).to.deep.equal([true, 'b']);
+    });
+
+  it('applies a request whatever length its parts announce', async () => {
+    const { all, checkpoint, rogue } = await started();
+    const write = (letter: string): Uint8Array =>
+      WriteRequest.encode({ handle: 1, elements: [{ id: bytes('s'), offset: 0, data: bytes(letter.repeat(SIZE)) }] });
+    const { length } = write('b');
+    for (const [transfer, size] of [0, 1, PART_BYTES + 1, length - 1, length, length + 1, 2 ** 50].entries()) {
+      const body = write(`${transfer}`);
+      for (let at = 0; at < length; at += PART_BYTES)
+        await rogue.ask(Operations.part, { transfer, data: body.subarray(at, at + PART_BYTES), size });
+      const { reply } = await rogue.ask(Operations.whole, { transfer, operation: Operations.write.id });
+      expect(WriteReply.decode(reply!.reply).error).to.equal(SaErrorCode.OK);
+      expect((await all.read(checkpoint, 's')) === `${transfer}`.repeat(SIZE), `announced ${size}`).to.equal(true);
+    }
+  });
+
+  it('keeps the parts of simultaneous writes apart, and lets the program reuse its buffer at once', async () => {
+    const { all, checkpoint } = await started();
+    const ids = ['w', 'x', 'y'];
+    for (const id of ids) await all.create(checkpoint, id);
+    const buffer = new Uint8Array(20 * PART_BYTES + 7);
+    for (const round of [0, 3]) {
+      const writes = ids.map((sectionId, at) => checkpoint.write([{ sectionId, dataBuffer: buffer.fill(round + at) }]));
+      await all.settled(Promise.all(writes));
+      for (const [at, sectionId] of ids.entries()) {
+        const [read] = await all.settled(checkpoint.read([{ sectionId, dataBuffer: buffer.fill(9) }]));
+        expect([read!.buffer === buffer.buffer, read!.length]).to.deep.equal([true, buffer.length]);
+        expect(read!.every((byte) => byte === round + at)).to.equal(true);
+      }
+    }
+  });
+
+  it('leaves no byte of the old content after a shorter overwrite', async () => {
+    const { all, checkpoint } = await started();
+    await all.settled(checkpoint.sectionOverwrite('s', 'b'.repeat(SIZE - 3)));
+    await all.write(checkpoint, 's', 'c', SIZE - 1);
+    expect((await all.read(checkpoint, 's')).slice(-4)).to.equal('b\0\0c');
+  });
+});
