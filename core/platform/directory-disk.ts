@@ -5,7 +5,7 @@ import type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../base/ser
 import { blockingCall } from './blocking-calls.js';
 import { syncDirectory } from './durable-file.js';
 import { checkMounted, deviceOf } from './file-disk.js';
-import { makeDirectory, open, readdir, remove, rename, stat, using, type OpenFile } from './file-system.js';
+import { makeDirectory, open, readdir, removeInSteps, rename, stat, using, type OpenFile } from './file-system.js';
 import { freeSpace } from './free-space.js';
 import { startWriteThread, writeParts } from './write-thread.js';
 
@@ -86,7 +86,7 @@ export class DirectoryDisk implements ServiceDisk {
       return new Promise((resolve) => this.write(request, resolve));
     }
     this.close(request.name);
-    if (request.op === 'remove') await remove(path);
+    if (request.op === 'remove') await removeInSteps(path);
     else if (request.op === 'rename') {
       this.close(request.to);
       await rename(path, this.path(request.to));

@@ -3,10 +3,11 @@ import { constants } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { blockingCall } from './blocking-calls.js';
 
-const { O_CREAT, O_EXCL, O_NONBLOCK, O_RDONLY, O_WRONLY, S_IFMT, S_IFREG } = constants;
+const { O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY, S_IFMT, S_IFREG } = constants;
 export const NEW_FILE = O_WRONLY | O_CREAT | O_EXCL;
 const IOV_MAX = 1024;
 const READ_BYTES = 16 * 1024;
+const SHRINK_BYTES = 512 * 1024;
 
 export type FileStats = Readonly<
   Record<'dev' | 'ino' | 'nlink' | 'uid' | 'gid' | 'size', number> & { isFile: boolean }
@@ -127,6 +128,27 @@ export async function remove(path: string, { recursive = false } = {}): Promise<
     for (const name of await readdir(path)) await remove(join(path, name), { recursive });
     await blockingCall('rmdir', path);
   });
+}
+
+/**
+ * Like `remove`, for a large file beside a log. A file system frees all blocks of a file at once, which takes half a millisecond for
+ * each megabyte if it discards them, and all syncs wait meanwhile. So the file shrinks in steps, unless somebody can still read it.
+ */
+export async function removeInSteps(path: string): Promise<void> {
+  const file = await open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK).catch(() => undefined);
+  try {
+    await remove(path);
+    // After an error, closing the file frees the rest.
+    if (file !== undefined) await shrink(file).catch(() => undefined);
+  } finally {
+    await file?.close().catch(() => undefined);
+  }
+}
+
+async function shrink(file: OpenFile): Promise<void> {
+  const { nlink, size } = await file.stat();
+  if (nlink > 0 || size <= SHRINK_BYTES || (await blockingCall('isOnlyDescriptor', file.fd)).result === 0) return;
+  for (let length = size - SHRINK_BYTES; length > 0; length -= SHRINK_BYTES) await file.truncate(length);
 }
 
 function statsOf({ fields }: { fields: string[] }): FileStats {

@@ -12,6 +12,8 @@ export interface BlockingCalls {
   fsync: [fd: number];
   fdatasync: [fd: number];
   ftruncate: [fd: number, length: number];
+  /** The result is 1 if the file is known to be open nowhere else. It must have no name, or another opener could cause SIGIO. */
+  isOnlyDescriptor: [fd: number];
   fchown: [fd: number, uid: number, gid: number];
   fchmod: [fd: number, mode: number];
   mkdir: [path: string, mode: number];

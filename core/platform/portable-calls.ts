@@ -25,6 +25,7 @@ export const portableCalls: { [Name in keyof BlockingCalls]: (...args: BlockingC
   fsync: (fd) => promisify(fs.fsync)(fd).then(resultOf),
   fdatasync: (fd) => promisify(fs.fdatasync)(fd).then(resultOf),
   ftruncate: (fd, length) => promisify(fs.ftruncate)(fd, length).then(resultOf),
+  isOnlyDescriptor: () => Promise.resolve(resultOf(0)),
   fchown: (fd, uid, gid) => promisify(fs.fchown)(fd, uid, gid).then(resultOf),
   fchmod: (fd, mode) => promisify(fs.fchmod)(fd, mode).then(resultOf),
   mkdir: (path, mode) => fs.promises.mkdir(path, mode).then(resultOf),

@@ -2,6 +2,7 @@ import type { Clock, Timer } from '../../base/clock.js';
 import { invariant } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
+import { Slab } from '../../base/slab.js';
 import { DiskSpace, isLackOfSpace } from './disk-space.js';
 import { Entries } from './entries.js';
 import {
@@ -17,7 +18,7 @@ import { LogWriter } from './log-writer.js';
 import type { DiskHealth } from './monitored-disk.js';
 import { Recovery, type RankOf } from './recovery.js';
 import { RetryingReader } from './retrying-reader.js';
-import { writeSnapshot } from './snapshot-file.js';
+import { blocksBeside, writeSnapshot } from './snapshot-file.js';
 import { runSteps } from './steps.js';
 
 export type { DiskHealth, Position };
@@ -37,6 +38,16 @@ export const DEFAULT_LOG_LIMITS = {
   backlogBytes: 64 * MIB,
 };
 export type LogLimits = typeof DEFAULT_LOG_LIMITS;
+
+/**
+ * Equal logs would begin their segments and snapshots at the same entry, and so delay it on all members together. With these limits,
+ * a quorum usually commits it meanwhile.
+ */
+export function staggeredLimits(nodeId: number): Partial<LogLimits> {
+  const share = 1 - (nodeId % 7) / 28;
+  const { segmentBytes, snapshotAfterBytes } = DEFAULT_LOG_LIMITS;
+  return { segmentBytes: share * segmentBytes, snapshotAfterBytes: share * snapshotAfterBytes };
+}
 
 export interface DurableLogOptions {
   readonly disk: ServiceDisk;
@@ -69,6 +80,7 @@ export class DurableLog {
   metadata: Uint8Array = NOTHING;
   committed = 0;
   private entries = new Entries();
+  private readonly copies = new Slab();
   private recovery: Recovery | undefined;
   private readonly limits: LogLimits;
   private readonly writer: LogWriter;
@@ -83,6 +95,7 @@ export class DurableLog {
   private savedStateBytes = 0;
   /** The size of the files when they became stale. */
   private staleBytes = 0;
+  private appendedBytes = 0;
 
   constructor(private readonly options: DurableLogOptions) {
     this.limits = { ...DEFAULT_LOG_LIMITS, ...options.limits };
@@ -168,9 +181,10 @@ export class DurableLog {
     return this.entries.epochAt(index);
   }
 
-  /** A view of memory that never changes. Keeping it keeps the neighbouring entries in memory too. */
+  /** A copy, because the log reuses its memory. */
   entry(index: number): Uint8Array {
-    return this.entries.bytesAt(index);
+    const bytes = this.entries.bytesAt(index);
+    return this.copies.copy(bytes, 0, bytes.length);
   }
 
   /** Copies the bytes, and returns the index of the new entry. */
@@ -179,6 +193,7 @@ export class DurableLog {
     const index = this.entries.lastIndex + 1;
     const at = queue.add(Kind.ENTRY, epoch, index, bytes, offset, length);
     this.entries.push(queue.slab, at);
+    this.appendedBytes += length;
     this.writer.added();
     this.space.written();
     if (queue.bytes > this.limits.backlogBytes) this.detach();
@@ -297,7 +312,9 @@ export class DurableLog {
     const saving = (this.save = { isCancelled: false });
     const file = ++this.lastSnapshotFile;
     const stateBytes = this.space.stateBytes?.() ?? 0;
-    const steps = writeSnapshot(file, records, () => saving.isCancelled);
+    // Stale files take no entries before the snapshot is complete.
+    const blockBytes = this.files === 'current' ? blocksBeside(() => this.appendedBytes) : undefined;
+    const steps = writeSnapshot(file, records, () => saving.isCancelled, blockBytes);
     runSteps(this.options.disk, steps, (result) => {
       if (!saving.isCancelled) this.save = undefined;
       const error =
@@ -354,7 +371,8 @@ export class DurableLog {
 
   private compact(): void {
     const { entries, snapshot } = this;
-    entries.dropThrough(this.indexBefore(snapshot.index, this.limits.retainedBytes));
+    const unused = entries.dropThrough(this.indexBefore(snapshot.index, this.limits.retainedBytes));
+    this.writer.recycle(unused.filter(({ isPooled }) => isPooled));
     this.retainedBytes = 0;
     for (let index = snapshot.index; index > entries.base.index; index--) this.retainedBytes += entries.sizeAt(index);
   }

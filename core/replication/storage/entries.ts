@@ -6,6 +6,8 @@ import { ORIGIN, RECORD_HEADER_BYTES, type Position } from './format.js';
 export interface Slab {
   readonly bytes: Uint8Array;
   readonly view: DataView;
+  /** See `SlabPool`. */
+  readonly isPooled?: true;
 }
 
 export function slabOf(bytes: Uint8Array): Slab {
@@ -70,15 +72,20 @@ export class Entries {
     this.slabs.length = this.offsets.length = count;
   }
 
-  /** Drops the entries up to `index`. */
-  dropThrough(index: number): void {
+  /** Drops the entries up to `index`. Returns the slabs that only they had, except the last, which may get further records. */
+  dropThrough(index: number): Slab[] {
     const count = index - this.base.index;
-    if (count <= 0) return;
+    if (count <= 0) return [];
     this.base = this.positionAt(index);
-    for (let place = 0; place < count; place++) this.bytes -= this.sizeOf(place);
+    const unused: Slab[] = [];
+    for (let place = 0; place < count; place++) {
+      this.bytes -= this.sizeOf(place);
+      if (this.slabs[place] !== (this.slabs[place + 1] ?? this.slabs[place])) unused.push(this.slabs[place]!);
+    }
     this.slabs = this.slabs.slice(count);
     this.offsets = this.offsets.slice(count);
     invariant(this.bytes >= RECORD_HEADER_BYTES * this.slabs.length, 'the size covers all entries', this.bytes);
+    return unused;
   }
 
   reset({ epoch, index }: Position): void {

@@ -1,11 +1,13 @@
 import type { Timer } from '../../base/clock.js';
 import { invariant } from '../../base/invariant.js';
 import type { DurableLogOptions } from './durable-log.js';
+import type { Slab } from './entries.js';
 import { NO_SNAPSHOT, ORIGIN, TEMPORARY, segmentName, snapshotName, type Checkpoint } from './format.js';
 import { MonitoredDisk } from './monitored-disk.js';
 import { ObsoleteFiles } from './obsolete-files.js';
 import type { Recovery } from './recovery.js';
 import { SegmentWriter, bodiesOfEntries, type Body } from './segment-writer.js';
+import { SlabPool } from './slab-pool.js';
 import { runSteps, type Steps } from './steps.js';
 import { WriteQueue } from './write-queue.js';
 
@@ -27,7 +29,7 @@ interface LogState {
 
 /** Brings a log's files up to date, with one write at a time. What is added meanwhile shares the next write. */
 export class LogWriter {
-  readonly queue = new WriteQueue();
+  readonly queue: WriteQueue;
   readonly obsolete: ObsoleteFiles;
   /** The numbers of the complete snapshot files. */
   readonly snapshots = new Set<number>();
@@ -57,6 +59,7 @@ export class LogWriter {
     private readonly state: LogState,
   ) {
     const { disk, clock, log } = options;
+    this.queue = new WriteQueue(new SlabPool(clock));
     this.obsolete = new ObsoleteFiles(disk, clock, () => {
       options.onHealth?.();
       this.flush();
@@ -130,6 +133,13 @@ export class LogWriter {
   sync(done: () => void): void {
     this.waiters.push({ sequence: this.queue.sequence, done });
     if (!this.nextTurn.running) this.nextTurn.start(0);
+  }
+
+  /** Reuses these slabs after the writes so far, which may refer to them. Call it while a record is not durable yet. */
+  recycle(slabs: readonly Slab[]): void {
+    if (slabs.length === 0) return;
+    const { sequence, pool } = this.queue;
+    this.waiters.push({ sequence, done: () => slabs.forEach((slab) => pool.give(slab)) });
   }
 
   /** Gives up what is not written yet. The files stay as they are until `rewrite`. */

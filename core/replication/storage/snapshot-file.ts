@@ -14,15 +14,33 @@ import type { Steps } from './steps.js';
 /** Short records take longer to encode and load than their size suggests. */
 const BLOCK_RECORDS = 2048;
 const FIRST_BUFFER_BYTES = 1024;
+const MIN_BLOCK_BYTES = 128 * 1024;
+
+/**
+ * The sizes of a snapshot's blocks. A change waits for the block that is being encoded and synced, so blocks are short while the log
+ * is in use. They still grow faster than the log, or a flood would leave the snapshot behind.
+ *
+ * @param appended the bytes that the log has got so far
+ */
+export function blocksBeside(appended: () => number): () => number {
+  let seen = appended();
+  let bytes = MIN_BLOCK_BYTES;
+  return () => {
+    const growth = appended() - seen;
+    seen += growth;
+    return (bytes = Math.min(BLOCK_BYTES, Math.max(MIN_BLOCK_BYTES, growth > 0 ? 2 * growth : 1.25 * bytes)));
+  };
+}
 
 /** Writes one block in each step, and syncs it, so that the log's next sync never waits for much of a snapshot. */
 export function* writeSnapshot(
   file: number,
   records: Iterable<Uint8Array>,
   isCancelled: () => boolean,
+  blockBytes?: () => number,
 ): Steps<{ size: number } | { error: string }> {
   let size = 0;
-  for (const body of bodiesOf(records)) {
+  for (const body of bodiesOf(records, blockBytes)) {
     const { error } = yield {
       op: 'write',
       name: snapshotName(file),
@@ -37,7 +55,8 @@ export function* writeSnapshot(
 }
 
 /** Packs records, each after its length as a u32. A body is valid until the next one is requested. There is at least one. */
-export function* bodiesOf(records: Iterable<Uint8Array>): Generator<Uint8Array, void> {
+export function* bodiesOf(records: Iterable<Uint8Array>, nextBytes = () => BLOCK_BYTES): Generator<Uint8Array, void> {
+  let limit = nextBytes();
   let buffer = new Uint8Array(FIRST_BUFFER_BYTES);
   let view = viewOf(buffer);
   let length = 0;
@@ -53,9 +72,10 @@ export function* bodiesOf(records: Iterable<Uint8Array>): Generator<Uint8Array, 
     view.setUint32(length, record.length, true);
     buffer.set(record, length + 4);
     length = end;
-    if (++count < BLOCK_RECORDS && length < BLOCK_BYTES) continue;
+    if (++count < BLOCK_RECORDS && length < limit) continue;
     yield buffer.subarray(0, length);
     length = count = 0;
+    limit = nextBytes();
   }
   yield buffer.subarray(0, length);
 }

@@ -3,9 +3,9 @@ import { BLOCK_BYTES } from './blocks.js';
 import { slabOf, type Slab } from './entries.js';
 import { RECORD_HEADER_BYTES, writeRecordHeader, type Checkpoint } from './format.js';
 import type { Body } from './segment-writer.js';
+import { FULL_SLAB_BYTES, type SlabPool } from './slab-pool.js';
 
 const MIN_SLAB_BYTES = 1024;
-const MAX_SLAB_BYTES = 256 * 1024;
 
 /** The records of one write. */
 export interface Batch extends Body {
@@ -33,13 +33,16 @@ export class WriteQueue {
   private start = 0;
   private end = 0;
 
+  constructor(readonly pool: SlabPool) {}
+
   /** Returns the record's offset in `slab`. */
   add(kind: number, epoch: number, index: number, payload: Uint8Array, offset = 0, length = payload.length): number {
     const size = RECORD_HEADER_BYTES + length;
     if (this.end + size > this.slab.bytes.length) {
       this.closePart();
-      const doubled = Math.min(Math.max(2 * this.slab.bytes.length, MIN_SLAB_BYTES), MAX_SLAB_BYTES);
-      this.slab = slabOf(new Uint8Array(8 * size > MAX_SLAB_BYTES ? size : Math.max(size, doubled)));
+      const doubled = Math.max(2 * this.slab.bytes.length, MIN_SLAB_BYTES, size);
+      const isPooled = doubled >= FULL_SLAB_BYTES && size <= FULL_SLAB_BYTES;
+      this.slab = isPooled ? this.pool.take() : slabOf(new Uint8Array(doubled < FULL_SLAB_BYTES ? doubled : size));
       this.start = this.end = 0;
     }
     const at = this.end;

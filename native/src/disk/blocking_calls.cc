@@ -119,6 +119,11 @@ void Stat(Done done, File file) {
   });
 }
 
+/** Linux grants a write lease only if the file is open nowhere else. The lease ends at once, because it would delay any other opener. */
+void IsOnlyDescriptor(Done done, int fd) {
+  Queue(done, [=](Fields&) { return fcntl(fd, F_SETLEASE, F_WRLCK) == 0 && fcntl(fd, F_SETLEASE, F_UNLCK) == 0 ? 1 : 0; });
+}
+
 void StatFileSystem(Done done, Path path) {
   Queue(done, [=](Fields& fields) {
     struct statfs s;
@@ -171,6 +176,7 @@ static const Exports kBlockingCallsExports([](Napi::Object exports) {
   Export<Simple<rename, std::string, std::string>>(calls, "rename");
   Export<Stat<stat, std::string>>(calls, "stat");
   Export<Stat<fstat, int>>(calls, "fstat");
+  Export<IsOnlyDescriptor>(calls, "isOnlyDescriptor");
   Export<StatFileSystem>(calls, "statfs");
   Export<ReadDirectory>(calls, "scandir");
   Export<LookUp>(calls, "getaddrinfo");

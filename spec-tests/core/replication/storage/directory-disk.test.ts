@@ -1,7 +1,11 @@
 import {
+  closeSync,
   constants,
   existsSync,
+  linkSync,
+  mkdirSync,
   mkdtempSync,
+  openSync,
   readFileSync,
   rmSync,
   statSync,
@@ -107,6 +111,35 @@ describe("a service's disk", () => {
       await (createsOther ? submit(real, write('b', 0, 'x')) : sleep(1010));
       expect((await submit(real, write('a', 1, 'x'))).isMissing).to.equal(true);
     }
+  });
+
+  it('removes a large file in steps, unless a reader or a hard link still has it', async () => {
+    const { blockingCalls } = nativeCalls();
+    const { ftruncate } = blockingCalls;
+    const [path, link, size] = [join(directory, 'a'), join(stateDir, 'link'), 4_000_000];
+    const stepsToRemove = async <T>(keep: () => T): Promise<[steps: number, kept: T]> => {
+      mkdirSync(directory, { recursive: true });
+      writeFileSync(path, new Uint8Array(size));
+      const kept = keep();
+      let steps = 0;
+      Object.assign(blockingCalls, {
+        ftruncate: (...args: Parameters<typeof ftruncate>) => (steps++, ftruncate(...args)),
+      });
+      try {
+        expect(await submit(real, { op: 'remove', name: 'a' })).to.deep.equal({});
+      } finally {
+        Object.assign(blockingCalls, { ftruncate });
+      }
+      expect(existsSync(path)).to.equal(false);
+      return [steps, kept];
+    };
+    expect((await stepsToRemove(() => undefined))[0]).to.equal(7);
+    await stepsToRemove(() => linkSync(path, link));
+    expect(statSync(link).size).to.equal(size);
+    const [, reader] = await stepsToRemove(() => openSync(path, 'r'));
+    const { length } = readFileSync(reader);
+    closeSync(reader);
+    expect(length).to.equal(size);
   });
 
   it('writes nothing outside its directory', async () => {

@@ -1,3 +1,4 @@
+import type { DiskRequest } from '../../../../core/base/service-disk.js';
 import { DurableLog, type LogLimits, type OpenedLog } from '../../../../core/replication/storage/durable-log.js';
 import { Random } from '../../../../core/sdk/testing/random.js';
 import { Scheduler } from '../../../../core/sdk/testing/scheduler.js';
@@ -17,6 +18,8 @@ export class LogBench {
   writes = 0;
   onDurable = (): void => undefined;
   rankOf: (metadata: Uint8Array) => number = () => 0;
+  /** Sees each request, and may delay it. */
+  intercept = (_request: DiskRequest, submit: () => void): void => submit();
   pauseMs = (): number => 0;
   readonly scheduler = new Scheduler();
   private clock: VirtualClock | undefined;
@@ -37,7 +40,7 @@ export class LogBench {
       disk: {
         submit: (request, done) => {
           if (request.op === 'write') this.writes++;
-          disk.submit(request, done);
+          this.intercept(request, () => disk.submit(request, done));
         },
       },
       clock,

@@ -121,7 +121,7 @@ describe('the write-ahead log', () => {
     }
     bench.wait<unknown>((done) => {
       bench.log.saveSnapshot(1, records(), done);
-      expect([taken, bench.log.saving]).to.deep.equal([2, true]);
+      expect([taken, bench.log.saving]).to.deep.equal([1, true]);
     });
     bench.open(true);
     expect(bench.loaded.map((record) => record.charCodeAt(9))).to.deep.equal([1, 2, 3, 4, 5]);

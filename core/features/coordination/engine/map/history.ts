@@ -46,6 +46,7 @@ export class History {
       const oldest = this.changes.shift()!;
       this.bytes -= sizeOf(oldest);
       this.compacted = oldest.revision;
+      oldest.release();
       if (this.dropped % BLOCK_CHANGES === 0) this.blocks.delete(this.dropped);
       this.dropped++;
     }

@@ -3,7 +3,7 @@ import { sessionKeyBytes } from '../../budget/budget.js';
 import { valueSize } from '../../protocol/map.js';
 import { MapRecord, type Item } from '../../protocol/map.proto.js';
 import { PagedTable, itemsOf } from '../../store/table.js';
-import type { Change } from './change.js';
+import { Change } from './change.js';
 import { ClusterKeys } from './cluster-keys.js';
 import { Entry, RECORD_BYTES, storedSize } from './entry.js';
 import { History, sizeOf } from './history.js';
@@ -56,6 +56,7 @@ export class MapState {
       : changes.findLastIndex((change) => (historyBytes -= RECORD_BYTES + sizeOf(change)) < 0);
     const compacted = changes[lastOmitted]?.revision ?? this.history.compacted;
     const kept = changes.slice(lastOmitted + 1).map((change) => this.withoutCurrentValue(change));
+    for (const change of kept) if (change instanceof Change) change.hold();
     const { count, confirmed, forgotten, lastImport, shared } = this.cluster;
     const head = { compacted, counters: { count, confirmed, forgotten, lastImport, shared } };
     return concatenated(
@@ -63,7 +64,7 @@ export class MapState {
       encodeEach(itemsOf(this.entries.snapshot()), (entry) =>
         MapRecord.encode({ entry, session: entry.session, gaps: [] }),
       ),
-      encodeEach(kept, (change) => MapRecord.encode({ change, session: '', gaps: [] })),
+      encodeEach(kept, encodeAndRelease),
       encodeEach(this.cluster.records(), (cmapKey) => MapRecord.encode({ cmapKey, session: '', gaps: [] })),
     );
   }
@@ -89,4 +90,11 @@ export class MapState {
       ? { key, value: NO_VALUE, revision }
       : change;
   }
+}
+
+/** A snapshot that is abandoned releases nothing, and leaves its values to the garbage collector. */
+function encodeAndRelease(change: Item): Uint8Array {
+  const record = MapRecord.encode({ change, session: '', gaps: [] });
+  if (change instanceof Change) change.release();
+  return record;
 }
