@@ -30,7 +30,7 @@ import { roleOf } from './index.js';
 import { builtInFeatures, packageVersion } from '../platform/version.js';
 import { BlackboxFile } from '../daemon/log/blackbox-file.js';
 import { DaemonExit } from '../daemon/process/exit-codes.js';
-import { collectBuffersEarly } from '../daemon/process/buffer-collection.js';
+import { collectBuffersEarly } from '../platform/buffer-collection.js';
 import { watchForLargeMemory } from '../daemon/process/large-memory.js';
 import { DaemonLifecycle } from './lifecycle.js';
 import { loadWhenNetworkIsUp } from '../daemon/process/network-wait.js';
@@ -128,7 +128,7 @@ class DaemonProcess {
     if (config.quorum.device.canOperate !== undefined) await units?.startQuorumDevice();
     // Half of the pages touched during startup are never needed again.
     native.releaseMemory();
-    collectBuffersEarly(native);
+    collectBuffersEarly();
     const { isLatencyCritical } = call.role;
     const { plainPriority } = this.options;
     const system = { ...config.system, ...(plainPriority && { schedRr: false }) };

@@ -1,6 +1,7 @@
 import { rmdirSync, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { attempt } from '../../base/errors.js';
+import { collectBuffersAfter } from '../../platform/buffer-collection.js';
 import { isRunning } from '../../platform/is-running.js';
 import type { ClientConnection } from '../protocol/client-connection.js';
 import { MessageView } from '../../base/message-view.js';
@@ -59,6 +60,7 @@ export class ShmWire extends LibqbWire {
     this.parts[0] = message;
     if (!this.writer.write(this.parts)) return false;
     this.offered.poller.wakeups.sendByte(this.wakeup);
+    collectBuffersAfter(message.length);
     return true;
   }
 
@@ -93,6 +95,7 @@ export class ShmWire extends LibqbWire {
   protected takeEvent(): boolean {
     const { eventReader: reader, connection } = this;
     if (!reader.tryWait() || !this.select(reader, 'event')) return false;
+    collectBuffersAfter(reader.length);
     const kept = connection.read(this.view.set(reader.bytes, reader.data, reader.offset, reader.length, true));
     const copy = kept === undefined ? this.slab.copy(reader.bytes, reader.offset, reader.length) : undefined;
     // Reclaim first, because a listener may close the connection and unmap the ring.

@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { CsError } from '../../base/errors.js';
 import { lostConnection } from '../protocol/connection-errors.js';
+import { collectBuffersAfter } from '../../platform/buffer-collection.js';
 import { processId } from '../../platform/namespaces.js';
 import { readNow } from '../../platform/unix-socket.js';
 import { ClientConnection, type Wire } from '../protocol/client-connection.js';
@@ -75,6 +76,7 @@ export class StreamWire implements Wire {
   write(message: Uint8Array): boolean {
     const { socket } = this;
     socket.write(encodeFrame(FrameKind.REQUEST, [message]));
+    collectBuffersAfter(message.length);
     return socket.writableLength < socket.writableHighWaterMark;
   }
 
@@ -106,6 +108,7 @@ export class StreamWire implements Wire {
 
   private received(chunk: Uint8Array): void {
     if (this.isClosed) return;
+    collectBuffersAfter(chunk.length);
     this.input.push(chunk);
     this.handleFrames();
   }

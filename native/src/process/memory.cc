@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "../binding.h"
+#include "memory.h"
 #include "priority_guard.h"
 #include "../ipc/mapping.h"
 
@@ -30,7 +31,17 @@ namespace {
 constexpr int kMmapThresholdBytes = 2 << 20;
 /** The free memory that each thread's arena may keep at its end. */
 constexpr int kTrimThresholdBytes = 256 << 10;
+/** The same under load: the highest values that glibc would choose by itself. */
+constexpr int kBusyMmapThresholdBytes = 32 << 20;
+constexpr int kBusyTrimThresholdBytes = 64 << 20;
 #endif
+
+void SetThresholds([[maybe_unused]] bool isBusy) {
+#ifdef __GLIBC__
+  mallopt(M_MMAP_THRESHOLD, isBusy ? kBusyMmapThresholdBytes : kMmapThresholdBytes);
+  mallopt(M_TRIM_THRESHOLD, isBusy ? kBusyTrimThresholdBytes : kTrimThresholdBytes);
+#endif
+}
 
 struct Range {
   uintptr_t begin;
@@ -81,10 +92,9 @@ int ReleaseSegments(dl_phdr_info* object, size_t, void* files) {
 void ReleaseMemory() {
   std::vector<Range> files = ReadOnlyFiles();
   dl_iterate_phdr(ReleaseSegments, &files);
+  // glibc raises them to fit the largest block freed so far. After the code cache, each thread would keep up to 10 MB.
+  SetThresholds(false);
 #ifdef __GLIBC__
-  // glibc raises both to fit the largest block freed so far. After the code cache, each thread would keep up to 10 MB.
-  mallopt(M_MMAP_THRESHOLD, kMmapThresholdBytes);
-  mallopt(M_TRIM_THRESHOLD, kTrimThresholdBytes);
   malloc_trim(0);
 #endif
 }
@@ -141,6 +151,13 @@ void LockMemory(Napi::Env env) {
 }
 
 }  // namespace
+
+void KeepFreeMemory() { SetThresholds(true); }
+
+void ReturnFreeMemory() {
+  SetThresholds(false);
+  TrimHeap();
+}
 
 static const Exports kMemoryExports([](Napi::Object exports) {
   Export<ReleaseMemory>(exports, "releaseMemory");

@@ -33,7 +33,8 @@ describe("V8's memory for a daemon's new objects", function () {
   it('frees long messages soon, and without full collections', () => {
     const output = execFileSync(process.execPath, programFile(BUFFER_CHURN), { encoding: 'utf8' });
     const { full, garbage } = JSON.parse(output) as { full: number; garbage: number };
-    expect(garbage).to.be.below(8 * MIB);
+    // The limit grows with the heap, up to 16 MiB, and the loader of sources has a large one.
+    expect(garbage).to.be.below(24 * MIB);
     // Loading the modules may have begun one.
     expect(full).to.be.at.most(1);
   });

@@ -1,8 +1,10 @@
 import { parentPort, workerData } from 'node:worker_threads';
+import { collectBuffersEarly } from '../../../../platform/buffer-collection.js';
 import type { HttpThreadData, OpenMount } from '../mount.js';
 import { DaemonPort } from './daemon-port.js';
 import { HttpServer } from './http-server.js';
 
+collectBuffersEarly();
 const daemon = parentPort!;
 const { config, mounts } = workerData as HttpThreadData;
 const server = new HttpServer(config, new DaemonPort(daemon), (line) => daemon.postMessage(line));

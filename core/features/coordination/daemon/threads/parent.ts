@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { deserialize } from 'node:v8';
 import threads from 'node:worker_threads';
 import { attempt } from '../../../../base/errors.js';
-import { collectBuffersEarly } from '../../../../daemon/process/buffer-collection.js';
+import { collectBuffersEarly } from '../../../../platform/buffer-collection.js';
 import { loadNative } from '../../../../platform/native.js';
 import { packageFolder } from '../../../../platform/package-folder.js';
 import {
@@ -28,7 +28,7 @@ export interface Parent extends Omit<ProcessData, 'daemonPid'> {
 }
 
 export function connectToParent(): Parent {
-  attempt(() => collectBuffersEarly(loadNative()));
+  collectBuffersEarly();
   return threads.isMainThread ? parentOfProcess() : parentOfThread();
 }
 
