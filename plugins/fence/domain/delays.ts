@@ -27,6 +27,8 @@ interface Schedule {
 export class Delays {
   /** By victim. */
   private readonly schedules = new Map<number, Schedule>();
+  /** By case that has waited for an unfreeze: the time at which its delay would have ended. */
+  private readonly deferred = new Map<string, number>();
   private domain: Domain | undefined;
   /** The lease durations of the present ring, and of the one before, which had the victims. */
   private leaseMs = 0;
@@ -55,15 +57,21 @@ export class Delays {
     const begun = [...cases].filter(([nodeId, one]) => schedules.get(nodeId)?.key !== keyOf(one));
     for (const [nodeId, one] of begun)
       schedules.set(nodeId, { key: keyOf(one), since: clock.now(), leaseMs: this.earlierLeaseMs || this.leaseMs });
+    this.followDeferred(cases);
     return begun;
+  }
+
+  /** The time at which the fencing would have begun without a freeze; undefined if none has delayed it. */
+  deferredSince({ id }: Case): number | undefined {
+    return this.deferred.get(id);
   }
 
   /** The time until the victim's next attempt; undefined before it is confirmed. */
   leftMsOf(nodeId: number, one: Case): number | undefined {
     const schedule = this.schedules.get(nodeId);
-    return (
-      schedule && Math.max(0, schedule.since + this.delayMsOf(nodeId, one, schedule) - this.dependencies.clock.now())
-    );
+    if (schedule === undefined) return undefined;
+    if (this.awaitsUnfreeze(nodeId, one)) return Infinity;
+    return Math.max(0, schedule.since + this.delayMsOf(nodeId, one, schedule) - this.dependencies.clock.now());
   }
 
   startWaitOf(nodeId: number, { reason, delay, failures }: Case): StartWait | undefined {
@@ -75,27 +83,40 @@ export class Delays {
 
   /** Whether the victim may only be cut off for maintenance. Its fencing would release no work, and might end a frozen workload. */
   awaitsUnfreeze(nodeId: number, one: Case): boolean {
-    return this.getsGrace(nodeId, one) && this.dependencies.isInMaintenance();
+    return this.isSilent(nodeId, one) && this.configuredMsOf(one) < Infinity && this.dependencies.isInMaintenance();
   }
 
-  /** The victim may still run, and no operator has chosen the time of its fencing. */
-  private getsGrace(nodeId: number, { reason, delay, failures }: Case): boolean {
-    const { configuration, contact } = this.dependencies;
-    const isDefault = configuration().postFailDelayMs === undefined && delay !== 'none';
-    return isDefault && reason === 'failed' && failures === 0 && !contact.hasEnded(nodeId);
+  private followDeferred(cases: ReadonlyMap<number, Case>): void {
+    const { deferred, schedules } = this;
+    for (const id of deferred.keys()) if (!cases.values().some((one) => one.id === id)) deferred.delete(id);
+    for (const [nodeId, one] of cases) {
+      if (!this.awaitsUnfreeze(nodeId, one)) continue;
+      const schedule = schedules.get(nodeId)!;
+      const dueAt = schedule.since + this.delayMsOf(nodeId, one, schedule);
+      if (dueAt <= this.dependencies.clock.now()) deferred.getOrInsert(one.id, dueAt);
+    }
+  }
+
+  /** The victim may still run, nobody has asked for its fencing, and no attempt has failed. */
+  private isSilent(nodeId: number, { reason, delay, failures }: Case): boolean {
+    return reason === 'failed' && delay !== 'none' && failures === 0 && !this.dependencies.contact.hasEnded(nodeId);
+  }
+
+  private configuredMsOf({ delay }: Case): number {
+    const { postFailDelayMs = 0, postJoinDelayMs } = this.dependencies.configuration();
+    return delay === 'join' ? postJoinDelayMs : postFailDelayMs;
   }
 
   private delayMsOf(nodeId: number, one: Case, { since, leaseMs }: Schedule): number {
     const { delay, failures, waiters } = one;
-    const { postFailDelayMs, postJoinDelayMs, startupWaitMs, retryMs } = this.dependencies.configuration();
+    const { postFailDelayMs, startupWaitMs, retryMs } = this.dependencies.configuration();
     const startWait = this.startWaitOf(nodeId, one);
     if (startWait !== undefined) return startWait === 'peer' ? Infinity : startupWaitMs;
     if (failures > 0) return waiters.length > 0 ? 0 : retryMs;
     if (delay === 'none') return 0;
-    const configuredMs = delay === 'join' ? postJoinDelayMs : postFailDelayMs;
-    if (!this.getsGrace(nodeId, one)) return configuredMs ?? 0;
-    if (this.awaitsUnfreeze(nodeId, one)) return Infinity;
-    return Math.max(configuredMs ?? 0, leaseMs > 0 ? this.graceMsOf(leaseMs) : this.rejoinDeadlineOf(nodeId) - since);
+    const configuredMs = this.configuredMsOf(one);
+    if (postFailDelayMs !== undefined || !this.isSilent(nodeId, one)) return configuredMs;
+    return Math.max(configuredMs, leaseMs > 0 ? this.graceMsOf(leaseMs) : this.rejoinDeadlineOf(nodeId) - since);
   }
 
   /**

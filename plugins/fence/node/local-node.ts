@@ -1,4 +1,4 @@
-import { ringExtension, type PluginContext, type Timer } from 'chorale/sdk/engine';
+import { authorityOf, ringExtension, type PluginContext, type Timer } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
 import { Admission } from './admission.js';
 import { Agents } from '../agents/agents.js';
@@ -12,7 +12,7 @@ import { Executor } from '../power/executor.js';
 import { LastRun } from './last-run.js';
 import type { Announcement, Membership } from '../messages.proto.js';
 import { NodeOperations } from '../protocol.js';
-import { otherFencersOf } from './other-fencers.js';
+import { hasOtherManager, otherFencersOf } from './other-fencers.js';
 import { OwnWork } from './own-work.js';
 import { obstacleWithout } from '../domain/quorum-guard.js';
 import { hasRivalPair, liveQuorumWarnings } from '../quorum-warnings.js';
@@ -99,8 +99,7 @@ export class LocalNode {
       watchdogMs: () => this.watchdog.configuredMs,
       isQuorateWithout: (nodes) => obstacleWithout(uses.quorumProvider(), nodes) === undefined,
       awaitsPeer: (peer) => this.awaitsPeer(peer),
-      // In a pair whose halves both keep quorum, only the fencing ends the split brain.
-      isInMaintenance: () => this.work.areAllFrozen && !this.dlm.isInUse && !hasRivalPair(context),
+      isInMaintenance: () => this.isInMaintenance,
       switched: (peer) => (hasRivalPair(context) ? this.lastRun.fenced(peer) : undefined),
       rules: () => context.cluster?.rules(),
     });
@@ -157,6 +156,14 @@ export class LocalNode {
    */
   awaitsPeer(nodeId: number): boolean {
     return (this.lastRun.awaitedPeer === nodeId || this.startsBehind) && hasRivalPair(this.context);
+  }
+
+  /** All workloads are frozen, and nothing else relies on a fencing: see ../README.md. */
+  private get isInMaintenance(): boolean {
+    const { context } = this;
+    if (!this.work.areAllFrozen || this.dlm.isInUse || hasOtherManager(this.uses.processGroups())) return false;
+    // Beside 0.7.0 or Corosync, both halves of a pair go on, and only the fencing ends the split brain.
+    return !(hasRivalPair(context) && authorityOf(context).mayDecide);
   }
 
   /** Once a peer has been on its ring, this node sees that peer's failure like any other member. */

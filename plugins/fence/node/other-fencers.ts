@@ -21,6 +21,12 @@ export function otherFencersOf(groups: ProcessGroups | undefined): FenceStatus['
   return { fenced: nodesIn(KNOWN_GROUPS.fenced, groups), pacemaker: nodesIn(KNOWN_GROUPS.pacemakerFencer, groups) };
 }
 
+/** Whether Pacemaker or the original fenced runs on the ring. A freeze says nothing about the work that they protect. */
+export function hasOtherManager(groups: ProcessGroups | undefined): boolean {
+  const { pacemakerController, pacemakerFencer, fenced } = KNOWN_GROUPS;
+  return [pacemakerController, pacemakerFencer, fenced].some((group) => nodesIn(group, groups).length > 0);
+}
+
 /** Throws if the original fenced runs on this node or on its ring. The two would fence each victim twice, and disagree on its state. */
 export function refuseBesideFenced(settings: PluginSettings, uses: Uses): void {
   const { fenced } = otherFencersOf(uses.processGroups());

@@ -30,12 +30,12 @@ export class OwnWork {
     return all.includes('frozen') && !all.includes('supervised');
   }
 
-  /** This node runs no workload, and a fencing of the absent nodes would not let it start one. */
+  /** This node supervises no workload, and a fencing of the absent nodes would not let it start one. */
   get awaitsAbsentNodes(): boolean {
     const all = this.context.localWork?.() ?? [];
     return (
       all.some(({ awaitsAbsentNodes }) => awaitsAbsentNodes) &&
-      all.every(({ work }) => work === 'none' || work === 'unknown')
+      all.every(({ work }) => work === 'none' || work === 'frozen' || work === 'unknown')
     );
   }
 

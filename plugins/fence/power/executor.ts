@@ -200,8 +200,11 @@ export class Executor {
   private raceWith(nodeId: number): Race | undefined {
     const { members, state } = this.domain!;
     const isRival = this.mayRace && !members.includes(nodeId);
-    if (isRival && this.contest?.race.isOver !== false)
-      this.contest = { nodeId, caseId: state.records.get(nodeId)!.case!.id, race: new Race(this.dependencies, nodeId) };
+    if (isRival && this.contest?.race.isOver !== false) {
+      const one = state.records.get(nodeId)!.case!;
+      const race = new Race(this.dependencies, nodeId, this.delays.deferredSince(one));
+      this.contest = { nodeId, caseId: one.id, race };
+    }
     return this.contest?.race;
   }
 

@@ -33,14 +33,15 @@ export class Race {
   private readonly preferredSlot: Slot;
   /** The `delay` of the preferred node's first agent. Slots apply to the time at which such a delay ends. */
   private readonly baseDelayMs: number;
-  private startedAt: number | undefined;
   private returnedAt: number | undefined;
   /** By method: the longest time that its devices have needed to answer or fail. */
   private readonly durations = new Map<string, number>();
 
+  /** @param startedAt the origin of the slots, if not the first attempt: each half of a frozen pair is unfrozen at its own time */
   constructor(
     private readonly dependencies: Dependencies,
     victim: number,
+    private startedAt?: number,
   ) {
     const { nodes, twoNodeDelayMs } = dependencies.configuration();
     const methodsOf = (target: number) => nodes.find(({ nodeId }) => nodeId === target)?.methods ?? [];

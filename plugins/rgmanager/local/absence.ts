@@ -62,10 +62,13 @@ export class Absence {
   /** The engine is about to stop on this node. */
   leave(): void {
     const { cluster: view, nodeId } = this.context;
-    const { participants } = this.cluster();
+    const { participants, state } = this.cluster();
     const running = view?.runningMembers?.() ?? participants;
     // A ring that has not served yet may do so after this node has left.
-    if (!participants.some((other) => other !== nodeId && running.includes(other))) return this.record.markLast();
+    const hasSuccessor = participants.some((other) => other !== nodeId && running.includes(other));
+    // A lost node that is not fenced may have quorum too, as with `two_node`.
+    const hasRival = this.peers.values().some((peer) => state.nodes[peer]?.isUnknown === true);
+    if (!hasSuccessor && !hasRival) return this.record.markLast();
     this.phase = 'stopping';
     this.record.markAbsent();
   }

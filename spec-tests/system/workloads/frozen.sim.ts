@@ -208,9 +208,15 @@ describe('a frozen workload without quorum', function () {
     await assertUndisturbed();
   });
 
-  for (const manager of ['amf', 'rgmanager'] as const) {
-    it(`${manager}: gets no node fenced while all workloads are frozen, however the links go and return`, async () => {
-      await start({ manager, fencing: '' });
+  for (const given of [
+    { manager: 'amf', fencing: '' },
+    { manager: 'amf', fencing: 'post_fail_delay="5"' },
+    { manager: 'rgmanager', fencing: '' },
+    { manager: 'rgmanager', fencing: 'post_fail_delay="0" post_join_delay="3"' },
+  ] as const) {
+    const subject = `${given.manager} ${given.fencing}`.trim();
+    it(`${subject}: gets no node fenced while all workloads are frozen, however the links go and return`, async () => {
+      await start(given);
       await freeze(true, 'other');
       for (const rings of [[[1], [2, 3]], [[1], [2], [3]], [[1], [2, 3]], []]) {
         cluster.partition(...rings);
@@ -220,8 +226,8 @@ describe('a frozen workload without quorum', function () {
       await assertUndisturbed();
     });
 
-    it(`${manager}: gets its node fenced as soon as a workload is unfrozen`, async () => {
-      await start({ manager, fencing: '' });
+    it(`${subject}: gets its node fenced as soon as a workload is unfrozen`, async () => {
+      await start(given);
       await freeze(true, 'other');
       cluster.partition([1], [2, 3]);
       await cluster.run(15_000);
