@@ -10,6 +10,8 @@ const SLOW_ROTATION = 0.25;
 /** A membership change is reported for this long. */
 const RECENT_MS = 60_000;
 const MAX_LISTED_PATHS = 8;
+/** "node 1" or "nodes 1, 2 and 3", but neither a command's argument nor the start of a name or an address. */
+const NODE_IDS = /(?<![\w-]|fence )nodes? \d+(?:(?:, | and | or )\d+)*(?![\w-]|[.:]\w)/g;
 
 /** A condition, and the service that reports it, unless the node itself does. */
 export type NodeCondition = Condition & { readonly service?: string };
@@ -19,7 +21,7 @@ export function conditionsOf(overview: Overview): NodeCondition[] {
   const ofPlugins = overview.plugins.flatMap((view) =>
     conditionsIn(view).map((one) => ({ ...one, service: view.service })),
   );
-  return bySeverity([
+  const all: NodeCondition[] = bySeverity([
     ...ofPlugins.filter(({ code }) => code in WORKLOADS.rows),
     ...stateWarnings(overview),
     ...parentWarnings(overview),
@@ -38,6 +40,20 @@ export function conditionsOf(overview: Overview): NodeCondition[] {
     ...ofPlugins.filter(({ code }) => !(code in WORKLOADS.rows)),
     ...clientWarnings(overview),
   ]);
+  const named = (text: string): string => withNodeNames(text, overview.nodes);
+  return all.map((one) => ({ ...one, text: named(one.text), ...(one.follows && { follows: named(one.follows) }) }));
+}
+
+/** Most sources of a condition know only node ids. This adds the operator's names, as in "node 2 (db2)". */
+function withNodeNames(text: string, nodes: Overview['nodes']): string {
+  const named = (id: string, rest: string): string => {
+    const name = nodes.find(({ nodeId }) => `${nodeId}` === id)?.name;
+    // A number that is some node's name may not be an id at all.
+    return !name || rest.startsWith(` (${name})`) || nodes.some((node) => node.name === id) ? id : `${id} (${name})`;
+  };
+  return text.replace(NODE_IDS, (ids, at: number) =>
+    ids.replace(/\d+/g, (id) => named(id, text.slice(at + ids.length))),
+  );
 }
 
 /** The texts of `conditionsOf`. */
@@ -134,7 +150,8 @@ function healthWarnings(overview: Overview): Condition[] {
       .filter((path) => path.state === state)
       .sort((a, b) => a.from - b.from || a.to - b.to)
       .map(({ from, to, loss, via }) => {
-        const detail = state === 'lossy' ? ` (${percent(loss)})` : via === undefined ? '' : ` through node ${via}`;
+        const detail =
+          state === 'lossy' ? ` with ${percent(loss)} loss` : via === undefined ? '' : ` through node ${via}`;
         return `from node ${from} to node ${to}${detail}`;
       });
     const more = all.length > MAX_LISTED_PATHS ? ` and ${all.length - MAX_LISTED_PATHS} more` : '';
@@ -160,7 +177,7 @@ function memberWarnings(overview: Overview): Condition[] {
   const running = [...nodesWithAnotherKey(overview), ...waitingNodes(overview)].map(({ nodeId }) => nodeId);
   const missing = nodes
     .filter((node) => !node.member && !node.local && !running.includes(node.nodeId))
-    .map(({ nodeId, name }) => (name ? `${nodeId} (${name})` : nodeId));
+    .map(({ nodeId }) => nodeId);
   const unlisted = nodes.filter(({ member, addresses }) => member && addresses.length === 0);
   const warnings: Condition[] = [];
   if (missing.length > 0 && status.ringId !== undefined && !running.includes(status.nodeId)) {

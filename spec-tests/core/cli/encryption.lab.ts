@@ -35,7 +35,7 @@ describe('encrypted daemons on knet', function () {
     foreign.send(Buffer.alloc(100), port, '127.0.0.1', () => foreign.close());
     await one.log.find(/Packet rejected from 127\.0\.0\.3/);
     const { warnings, totals, rejected } = await status(1);
-    expect(warnings.join()).to.contain('packets of node 2 cannot be decrypted');
+    expect(warnings.join()).to.contain('packets of node 2 (n2) cannot be decrypted');
     expect(rejected).to.deep.include({ unlistedPackets: 1, unlisted: [{ address: '127.0.0.3', persistent: false }] });
     expect(Math.min(totals.dropped, totals.bytesSent)).to.be.above(0);
 

@@ -37,7 +37,7 @@ describe('faults and their consequences', () => {
 
   it('gives one warning for a lost node with broken controllers, and keeps all of them in the JSON', () => {
     expect(statusText(lost, plainStyle)).to.match(
-      /\n\n! not on this ring: node 3.*\n {2}- shop may still run.*\n {2}- fencing of n3.*\n {2}- fence device bmc1.*\n {2}- node 3 left.*\n +and 2 more.*$/,
+      /\n\n! not on this ring: node 3.*\n {2}- shop may still run.*\n {2}- fencing of n3.*\n {2}- fence device bmc1.*\n {2}- node 3 \(n3\) left.*\n +and 2 more.*$/,
     );
     expect(statusText(lost, plainStyle, { all: true })).to.contain('  - fence device bmc3');
     expect(statusData(lost)).to.have.property('warnings').with.length(7);

@@ -228,7 +228,7 @@ describe('cli: what is worth attention', () => {
     expect(text).to.match(/encryption +aes256\/sha256/);
     expect(text).to.match(/1 +in use, 0\.12 ms, MTU 1397 +up, 0\.12 ms/);
     expect(text).to.match(/3 +down +in use/);
-    expect(text).to.contain('! link 0 to node 3 is down, and the ring uses other links');
+    expect(text).to.contain('! link 0 to node 3 (n3) is down, and the ring uses other links');
   });
 
   it('blames no cable for a node that has left, whose links time out one after the other', () => {

@@ -65,7 +65,7 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
   [
     'a node with another key',
     overview({ nodes: missing, rejected: { ...NOTHING_REJECTED, undecryptable: [sender(missing[2]!.addresses[0]!)] } }),
-    /packets of node 3 cannot be decrypted/,
+    /packets of node 3 \(n3\) cannot be decrypted/,
   ],
   [
     'an unlisted host that keeps sending',
@@ -85,19 +85,35 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
   [
     'a flapping node',
     { ...withHealth({ nodes: [{ ...third, waitMs: 6500 }] }), nodes: missing },
-    /node 3 waits .* after 7 s/,
+    /node 3 \(n3\) waits .* after 7 s/,
   ],
-  ['failed merges', withHealth({ backoffs: [{ nodeId: 3, waitMs: 9000 }] }), /merge with node 3 waits .* 9 s/],
-  ['a slow node', withHealth({ nodes: [{ ...third, stalled: 0.8, slow: true }] }), /node 3 delays the token.* 80 %/],
-  ['a broken path', withHealth({ paths: [{ ...path, state: 'broken' }] }), /broken from node 1 to node 3;/],
-  ['a lossy path', withHealth({ paths: [{ ...path, state: 'lossy' }] }), /lossy from node 1 to node 3 \(30 %\)/],
-  ['a relayed path', withHealth({ paths: [{ ...path, state: 'relayed', via: 2 }] }), /to node 3 through node 2;/],
+  ['failed merges', withHealth({ backoffs: [{ nodeId: 3, waitMs: 9000 }] }), /merge with node 3 \(n3\) waits .* 9 s/],
+  [
+    'a slow node',
+    withHealth({ nodes: [{ ...third, stalled: 0.8, slow: true }] }),
+    /node 3 \(n3\) delays the token.* 80 %/,
+  ],
+  [
+    'a broken path',
+    withHealth({ paths: [{ ...path, state: 'broken' }] }),
+    /broken from node 1 \(n1\) to node 3 \(n3\);/,
+  ],
+  [
+    'a lossy path',
+    withHealth({ paths: [{ ...path, state: 'lossy' }] }),
+    /lossy from node 1 \(n1\) to node 3 \(n3\) with 30 % loss/,
+  ],
+  [
+    'a relayed path',
+    withHealth({ paths: [{ ...path, state: 'relayed', via: 2 }] }),
+    /to node 3 \(n3\) through node 2 \(n2\);/,
+  ],
   ['a missing node', overview({ nodes: missing }), /not on this ring: node 3 \(n3\)/],
   ['a node that is not configured', overview({ nodes: foreign }), /not in the nodelist: node 9/],
   [
     'a node that left just now',
     overview({ lastChange: { timeMs: 4_650_000, joined: [], left: [3], count: 3, departures: [] } }),
-    /node 3 left 10 s ago/,
+    /node 3 \(n3\) left 10 s ago/,
   ],
   [
     'retransmits',
@@ -118,17 +134,17 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     overview({
       lastChange: { timeMs: 4_650_000, joined: [], left: [], count: 3, departures: [{ nodeId: 3, why: '' }] },
     }),
-    /node 3 came back 10 s ago.*it has restarted/,
+    /node 3 \(n3\) came back 10 s ago.*it has restarted/,
   ],
   [
     'a round trip that is too long for the leases',
     withRoundTrip(110),
-    /round trip to node 3 is 110 ms, too long for leases of 300 ms: write host_timeout: 500 /,
+    /round trip to node 3 \(n3\) is 110 ms, too long for leases of 300 ms: write host_timeout: 500 /,
   ],
   [
     'a blocked TCP port',
     withFailover({ leaseMs: 300, members: [{ nodeId: 3, process: false, host: true, givesUp: true }] }),
-    /no TCP connection to node 3; open/,
+    /no TCP connection to node 3 \(n3\); open/,
   ],
   ['a failed service', withStatus({ services: [failed] }), /chorale plugin restart cpg/],
   ['lost log lines', overview({ logLinesLost: 7 }), /7 log lines were lost: a log target was too slow/],

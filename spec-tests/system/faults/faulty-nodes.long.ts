@@ -104,7 +104,9 @@ describe('one faulty node among laboratory hosts', function () {
         const rings = (await ringCount()) - ringsBefore;
         const kept = Math.min(...rates.map((rate, at) => rate / healthy[at]!));
         report(`${Math.round(100 * kept)} % of the rate, ${rings} new rings, back after ${backMs} ms`);
-        expect(causes).to.contain(fault === 'lossy' ? `node ${nodes}` : `node ${nodes} waits because it lost`);
+        expect(causes).to.contain(
+          fault === 'lossy' ? `node ${nodes}` : `node ${nodes} (n${nodes}) waits because it lost`,
+        );
         expect(kept).to.be.at.least(share);
         expect(rings).to.be.at.most(6);
         expect(backMs).to.be.at.most(15_000);
@@ -117,11 +119,11 @@ describe('one faulty node among laboratory hosts', function () {
       await start({ nodes: 3, ...(transport === 'knet' ? KNET : { transport }) });
       await write();
       // A knet link needs both directions, and node 1 then sees only the one towards itself.
-      const reverse = transport === 'knet' ? ', from node 3 to node 1' : '';
+      const reverse = transport === 'knet' ? ', from node 3 .n3. to node 1 .n1.' : '';
       for (const [fault, text] of [
-        ['slow', /^node 3 delays the token/m],
-        ['lossy', /^the path is lossy from node . to node 3/m],
-        ['blocking node 1', new RegExp(`^the path is broken from node 1 to node 3${reverse};`, 'm')],
+        ['slow', /^node 3 \(n3\) delays the token/m],
+        ['lossy', /^the path is lossy from node . \(n.\) to node 3/m],
+        ['blocking node 1', new RegExp(`^the path is broken from node 1 .n1. to node 3 .n3.${reverse};`, 'm')],
       ] as const) {
         let isOver = false;
         const repeat = async (): Promise<void> => {
@@ -143,7 +145,7 @@ describe('one faulty node among laboratory hosts', function () {
   it('names a relayed path on every node', async () => {
     await start({ ...KNET, nodes: 4, totem: [LEASES, 'relay: yes'] });
     lab.oneway(1, 2);
-    const text = /^packets are relayed from node 1 to node 2 through node [34];[^\n]*$/;
+    const text = /^packets are relayed from node 1 \(n1\) to node 2 \(n2\) through node [34] \(n[34]\);[^\n]*$/;
     for (const host of [1, 2, 3, 4])
       await eventually(`the warning of node ${host}`, async () => text.test(await causesAt(host)));
     expect((await overviewOf(3)).health!.relay).to.equal('in force');

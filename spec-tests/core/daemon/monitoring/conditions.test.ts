@@ -50,10 +50,26 @@ describe("a plugin's conditions", () => {
     const conditions = [
       { code: 'shop-closed', severity: 'critical', text: 'the shop is closed' },
       { code: 'plugin-warning', severity: 'warning', text: 'crash loop of mine' },
-      { code: 'node-left', severity: 'info', text: 'node 3 left 10 s ago' },
+      { code: 'node-left', severity: 'info', text: 'node 3 (n3) left 10 s ago' },
     ];
     const data = statusData({ ...seen({ conditions: [closed], warnings: ['crash loop of mine'] }), lastChange });
     expect(data).to.deep.include({ conditions, warnings: conditions.map(({ text }) => text) });
+  });
+
+  it('name the nodes that they give by id, except in a command', () => {
+    const named = (text: string): string => conditionsOf(seen({ warnings: [text] }))[0]!.text;
+    expect(named('nodes 1, 3 and 9 differ from node 2.')).to.equal(
+      'nodes 1 (n1), 3 (n3) and 9 differ from node 2 (n2).',
+    );
+    for (const text of [
+      'run "chorale fence node 2"',
+      'give --node 2',
+      'node 2 (n2)',
+      'node 2.0.0.1',
+      'node 2-b',
+      'inode 2',
+    ])
+      expect(named(text)).to.equal(text);
   });
 
   it('appear once beside their texts, and the limit drops the least severe', () => {

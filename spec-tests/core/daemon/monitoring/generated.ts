@@ -31,7 +31,7 @@ follow from it are indented below. \`--all\` also shows those that repeat. A war
 stable code, which scripts should use instead of the text. \`chorale status --json\` lists them all as \`conditions\`:
 
 \`\`\`json
-[{ "code": "node-left", "severity": "info", "text": "node 2 left 22 s ago" }]
+[{ "code": "node-left", "severity": "info", "text": "node 2 (n2) left 22 s ago" }]
 \`\`\`
 
 The same codes are in \`chorale doctor --json\`, in [notifications](cluster/notifications.md#warnings), on the status page, and in

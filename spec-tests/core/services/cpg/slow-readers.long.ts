@@ -114,7 +114,7 @@ describe('slow readers under a flood @alone', function () {
       // The hold may begin at 1.2 GiB, and on two CPUs the flood gains only about 12 MB/s on these readers.
       await heldAt(one, 3 * PATIENCE_MS);
       const isNamed = (): boolean =>
-        /process \d+ on node 2 reads too slowly/.test(one.exec(process.execPath, CHORALE, 'status'));
+        /process \d+ on node 2 \(n2\) reads too slowly/.test(one.exec(process.execPath, CHORALE, 'status'));
       await eventually('the warning in the status', isNamed, PATIENCE_MS);
       await finish(60_000, maxBytes);
       expect(sender.counts!.refused).to.be.above(0);

@@ -28,7 +28,7 @@ describe('chorale node drain', () => {
     const status = await cluster.command(3, 'status', '--check');
     expect(status.code).to.equal(4);
     expect(status.stdout)
-      .to.match(/node 1 is drained/)
+      .to.match(/node 1 \(n1\) is drained/)
       .and.match(/0 more nodes may fail/);
 
     const late = await cluster.command(3, 'node', 'drain', '--wait', '1');

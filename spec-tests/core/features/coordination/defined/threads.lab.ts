@@ -40,7 +40,7 @@ describe('the threads of a defined service in a daemon', () => {
     expect(results.join('\n')).to.match(
       /^1\nHANDLER_FAILED careless.change .* 2000 ms.*\n2\n.*process.exit\(3\).*\n.*(64 MiB|2000 ms).*\n3$/,
     );
-    expect((await cluster.command(1, 'status')).stdout).to.include('on node 1, careless.change');
+    expect((await cluster.command(1, 'status')).stdout).to.include('on node 1 (n1), careless.change');
   });
 
   it('lets the operator list, retry and drop failed timers', async () => {

@@ -121,7 +121,7 @@ describe('a service that inserts rows into PostgreSQL without an idempotency key
       await step();
     }
     expect(await count()).to.be.below(ROWS);
-    expect(await rig.run(1, 'status')).to.include('node 3 runs no effects');
+    expect(await rig.run(1, 'status')).to.match(/node 3 (\(.+\) )?runs no effects/);
     await finish(ROWS);
     expect(await sql('select count(*), count(distinct n) from rows')).to.equal(`${ROWS}|${ROWS}`);
     expect([1, 2, 3].map((node) => readFileSync(rig.fileOf(node, 'log'), 'utf8')).join()).not.to.include(
