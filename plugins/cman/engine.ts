@@ -5,6 +5,7 @@ import {
   type Client,
   type ClusterConf,
   type ClusterPorts,
+  type Condition,
   type Configuration,
   type ConfigurationView,
   type Departure,
@@ -24,6 +25,7 @@ import {
 } from 'chorale/sdk/engine';
 import { SERVICE_IDS, responseMessage, type MessageView } from 'chorale/sdk/library';
 import { serveCcs } from './ccs/server.js';
+import { CMAN } from './conditions.js';
 import { hasBit, setBit } from './libcman/fields.js';
 import { confchgPacket, eventPacket } from './libcman/packet.js';
 import { Reason } from './libcman/protocol.js';
@@ -152,7 +154,11 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       log,
       membership: this.membership,
       link: this.link,
-      inUse: () => ({ version: this.configuration.version, text: commonPartOf(this.configuration) }),
+      inUse: () => ({
+        version: this.configuration.version,
+        text: commonPartOf(this.configuration),
+        digest: this.configuration.digest,
+      }),
       read: (done, file) => this.read(done, file),
     };
     this.updates = new ConfigurationUpdates(updating);
@@ -214,6 +220,12 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     const { membership, configuration, shutdown } = this;
     const hasDisk = membership.hasHadDevice || configuration.diskVotes !== undefined;
     return hasDisk && !shutdown.lowersQuorum && !shutdown.hasLeft && needsDeviceVotes(departure, membership);
+  }
+
+  /** @internal */
+  get conditions(): Condition[] {
+    const nodes = this.membership.differing.map(({ name }) => name).join(', ');
+    return nodes === '' ? [] : [CMAN.raise('cman-config-differs', { version: this.configuration.version, nodes })];
   }
 
   /** Undefined on a node without a quorum disk. */
@@ -479,6 +491,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       done({
         version: configuration.version,
         text: commonPartOf(configuration),
+        digest: configuration.digest,
         ...(next.refusal !== undefined && { refusal: next.refusal }),
         losses: next.losses,
         fileInUse: next.fileInUse,

@@ -9,7 +9,7 @@ import { CLUSTER_PORTS, DEVICE_VOTES, QUORUM_PROVIDER } from 'chorale/sdk/intern
 import { CmanClient } from './client.js';
 import { CmanEngine, SERVICE } from './engine.js';
 import { documentOf } from './model/document-of.js';
-import { monitoring } from './qdisk/monitoring.js';
+import { monitoring } from './monitoring.js';
 
 export * from './client.js';
 

@@ -53,6 +53,7 @@ export const RGMANAGER = defineConditions({
   },
   'rgmanager-config-differs': {
     severity: 'warning',
+    follows: ['cman-config-differs'],
     text: 'configuration {version} of {node} is not in effect until all nodes have the same',
     remedy: 'copy the file to all nodes, and reload',
   },

@@ -1,5 +1,5 @@
 import { childrenOf, type ConfigurationView } from 'chorale/sdk/engine';
-import { documentOf } from './document-of.js';
+import { digestOf, documentOf } from './document-of.js';
 
 export interface ConfiguredNode {
   readonly id: number;
@@ -12,6 +12,8 @@ export interface CmanConfiguration {
   readonly clusterName: string;
   readonly clusterId: number;
   readonly version: number;
+  /** See `digestOf`. */
+  readonly digest: string;
   readonly nodes: readonly ConfiguredNode[];
   /** `nodes` has only this node, which accepts any other, as after a join without a configuration. */
   readonly discoversNodes?: boolean;
@@ -51,10 +53,13 @@ export function readConfiguration(view: Pick<ConfigurationView, 'get' | 'keys'>,
   const disk = childrenOf([document], 'quorumd')[0]?.[1];
   const name = cluster['name'] ?? '';
   const acceptsUnlisted = view.get('totem.transport') === 'udp' && view.get('totem.block_unlisted_ips') === 'no';
+  const version = number(cluster, 'config_version', 'cluster', 0);
   const configuration = {
     clusterName: name,
     clusterId: number(cman, 'cluster_id', 'cman', 0),
-    version: number(cluster, 'config_version', 'cluster', 0),
+    version,
+    // Without a version, each node reloads its file by itself.
+    digest: version === 0 ? '' : digestOf(view),
     nodes,
     ...(nodes.length === 1 && acceptsUnlisted && { discoversNodes: true }),
     expectedVotes: number(cman, 'expected_votes', 'cman', 0) || nodes.reduce((sum, { votes }) => sum + votes, 0),

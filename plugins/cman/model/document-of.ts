@@ -1,3 +1,4 @@
+import { hashOfText, sortedJson, withoutPasswords } from 'chorale/sdk/internal';
 import {
   CLUSTER_DOCUMENT_KEY,
   clusterIdOf,
@@ -9,6 +10,9 @@ import {
 /** The keys of a configuration, in use or not. */
 type Keys = Pick<ConfigurationView, 'get' | 'keys'>;
 type Attributes = Readonly<Record<string, string>>;
+
+/** The children of `<cluster>` that may have a host's own paths. */
+const OF_HOST = ['logging', 'service', 'system'];
 
 /** The node's cluster.conf, or the equivalent of its corosync.conf. As with cman, it includes the local node's name. */
 export function documentOf(view: Keys): ClusterElement {
@@ -22,6 +26,20 @@ export function documentOf(view: Keys): ClusterElement {
     return element === 'cman' ? [element, { ...values, nodename }, inner] : child;
   });
   return [name, attributes, named];
+}
+
+/** Tells two cluster.conf files apart; empty for another format. It is multicast and recorded, so it covers no password. */
+export function digestOf(view: Keys): string {
+  const written = view.get(CLUSTER_DOCUMENT_KEY);
+  if (typeof written !== 'string') return '';
+  const [, attributes, children] = parseClusterDocument(withoutPasswords(written));
+  const shared = children.filter(([element]) => !OF_HOST.includes(element));
+  return hashOfText(new TextDecoder().decode(sortedJson([attributes, shared], ['keyfile', 'nodename'])));
+}
+
+/** A corosync.conf and a node of 0.7.0 have no digest. */
+export function digestsDiffer(one: string, other: string): boolean {
+  return one !== '' && other !== '' && one !== other;
 }
 
 function documentOfKeys(view: Keys): ClusterElement {

@@ -2,6 +2,7 @@ import type { Ballot, Configuration, Logger, QuorumReport, QuorumRules, RingId }
 import { LeaveReason, NodeState, VERSION } from '../libcman/protocol.js';
 import type { CmanConfiguration } from './configuration.js';
 import { votingDeviceOf, type QuorumDevice } from './device.js';
+import { digestsDiffer } from './document-of.js';
 import { encodeFenceStatus, encodeKill, KillReason, MAX_CLUSTER_NAME, type Transition } from './messages.js';
 import { NodeTable, type CmanNode } from './node-table.js';
 import { count, votesOf, type Count, type CountingRules } from './quorum.js';
@@ -97,6 +98,14 @@ export class Membership {
     return this.nodes.all.filter(({ state }) => state === NodeState.DISALLOWED);
   }
 
+  /** The members that run another file with this node's version. A reload succeeds only with equal files, so it ends that. */
+  get differing(): readonly CmanNode[] {
+    const { version, digest } = this.configuration;
+    return this.nodes.members.filter(
+      ({ configuration: other }) => other.version === version && digestsDiffer(other.digest, digest),
+    );
+  }
+
   /** Applies a new configuration, which may lower the quorum. */
   reconfigure(configuration: CmanConfiguration): void {
     this.keepCount();
@@ -135,7 +144,7 @@ export class Membership {
 
   /** This node's TRANSITION message. */
   get transition(): Omit<Transition, 'major'> {
-    const { clusterId, clusterName, version } = this.configuration;
+    const { clusterId, clusterName, version, digest } = this.configuration;
     const { votes, expectedVotes, isDirty, fencing } = this.own;
     return {
       isFirst: this.isFirst,
@@ -145,6 +154,7 @@ export class Membership {
       votes,
       expectedVotes,
       configVersion: version,
+      configDigest: digest,
       isDirty,
       seesDisallowed: this.disallowed.length > 0,
       fencedAt: fencing.time,
@@ -175,6 +185,7 @@ export class Membership {
     if (transition.configVersion > this.configuration.version)
       this.listener.isOutdated(transition.configVersion, node.id);
     node.isDirty = transition.isDirty;
+    node.configuration = { version: transition.configVersion, digest: transition.configDigest };
     if (this.configuration.refusesDirty && this.isRefused(node, transition)) return;
     const { fencing } = node;
     if (node !== this.own && fencing.time > 0n && transition.fencedAt === 0n) {

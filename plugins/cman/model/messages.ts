@@ -68,6 +68,8 @@ export interface Transition {
   readonly expectedVotes: number;
   readonly major: number;
   readonly configVersion: number;
+  /** See `digestOf`. It follows the terminator of `fencedBy`, where 0.7.0 does not look. */
+  readonly configDigest: string;
   readonly isDirty: boolean;
   readonly seesDisallowed: boolean;
   /** Its last fencing, as far as it knows. */
@@ -82,8 +84,8 @@ export interface Transition {
 export const MAX_CLUSTER_NAME = 15;
 
 export function encodeTransition(one: Omit<Transition, 'major'>, notice: number = Notice.TRANSITION): Uint8Array {
-  const agent = new TextEncoder().encode(one.fencedBy);
-  return new Fields(65 + agent.length)
+  const texts = new TextEncoder().encode(`${one.fencedBy}\0${one.configDigest}`);
+  return new Fields(65 + texts.length)
     .setU8(0, notice)
     .setU8(1, Number(one.isFirst))
     .setU16(2, one.clusterId)
@@ -97,11 +99,12 @@ export function encodeTransition(one: Omit<Transition, 'major'>, notice: number 
     .set64(32, one.fencedAt)
     .set64(40, one.startedAt)
     .setText(48, MAX_CLUSTER_NAME + 1, one.clusterName)
-    .set(64, agent).bytes;
+    .set(64, texts).bytes;
 }
 
 export function decodeTransition(message: MessageView, at: number): Transition {
   const flags = message.u32(at + 28);
+  const [fencedBy = '', configDigest = ''] = textsAt(message, at + 64);
   return {
     isFirst: message.u8(at + 1) !== 0,
     isSettled: (flags & Flag.SETTLED) !== 0,
@@ -115,8 +118,14 @@ export function decodeTransition(message: MessageView, at: number): Transition {
     fencedAt: message.u64(at + 32),
     startedAt: message.u64(at + 40),
     clusterName: textAt(message, at + 48, MAX_CLUSTER_NAME + 1),
-    fencedBy: textAt(message, at + 64),
+    fencedBy,
+    configDigest,
   };
+}
+
+/** The NUL-separated texts at the end of a message. */
+function textsAt(message: MessageView, at: number): string[] {
+  return new TextDecoder().decode(message.copy(at, message.length - at)).split('\0');
 }
 
 export function textAt(message: MessageView, at: number, room = message.length - at): string {
@@ -136,19 +145,21 @@ export interface Proposal {
   readonly ring: number;
   readonly version: number;
   readonly text: string;
+  /** See `digestOf`. */
+  readonly digest: string;
   /** The whole cluster.conf in base64, if the nodes are to take it instead of reading their own. */
   readonly file?: string | undefined;
 }
 
-/** The file follows the text's terminator, so a node that does not know it reads its own, and names that in its refusal. */
-export function encodeProposal({ number, ring, version, text, file }: Proposal): Uint8Array {
-  const texts = file === undefined ? text : `${text}\0${file}`;
+/** The digest and the file follow the text's terminator, so a node that does not know them reads its own file, and names that in its refusal. */
+export function encodeProposal({ number, ring, version, text, digest, file }: Proposal): Uint8Array {
+  const texts = [text, digest, ...(file === undefined ? [] : [file])].join('\0');
   return concat([numbers(Notice.PROPOSAL, number, version, ring), new TextEncoder().encode(texts)]);
 }
 
 export function decodeProposal(message: MessageView, at: number): Proposal {
-  const [text, file] = new TextDecoder().decode(message.copy(at + 16, message.length - at - 16)).split('\0');
-  return { number: message.u32(at + 4), version: message.u32(at + 8), ring: message.u32(at + 12), text: text!, file };
+  const [text = '', digest = '', file] = textsAt(message, at + 16);
+  return { number: message.u32(at + 4), version: message.u32(at + 8), ring: message.u32(at + 12), text, digest, file };
 }
 
 export function encodeFile(file: string): Uint8Array {

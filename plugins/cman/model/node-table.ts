@@ -17,6 +17,8 @@ export class CmanNode {
   ports: Uint8Array | undefined;
   /** It was gone at least once since this node has been up. */
   hasBeenDown = false;
+  /** The configuration that it ran at its last introduction. */
+  configuration = { version: 0, digest: '' };
   /** It may have diverged state. */
   isDirty = false;
   fencing: Fencing = { isFenced: false, whileUp: false, time: 0n, agent: '' };

@@ -1,5 +1,6 @@
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import type { RingLink } from '../ring-link.js';
+import { digestsDiffer } from './document-of.js';
 import type { Membership } from './membership.js';
 import { encodeAnswer, encodeProposal, encodeWithdrawal, type Answer, type Proposal } from './messages.js';
 
@@ -8,6 +9,8 @@ export interface Candidate {
   readonly version: number;
   /** The part that has to be the same on all nodes. */
   readonly text: string;
+  /** See `digestOf`. */
+  readonly digest: string;
   /** Why this node cannot switch to it. */
   readonly refusal?: string;
   /** Why this node does not propose it. */
@@ -20,6 +23,7 @@ export interface Candidate {
   use(done: Done): void;
 }
 
+type Content = Pick<Candidate, 'version' | 'text' | 'digest'>;
 type Done = (problem?: string) => void;
 
 export interface UpdateDependencies {
@@ -29,7 +33,7 @@ export interface UpdateDependencies {
   /** All members must accept a proposal. */
   readonly membership: Membership;
   readonly link: RingLink;
-  inUse(): Pick<Candidate, 'version' | 'text'>;
+  inUse(): Content;
   /** Reads this node's configuration, or a pushed file; a string is an error message. */
   read(done: (next: Candidate | string) => void, file?: string): void;
 }
@@ -86,8 +90,8 @@ export class ConfigurationUpdates {
     }
     if (this.round !== undefined) {
       if (!isOwn) return;
-      const isSame = this.round.text === proposal.text && [undefined, this.round.file].includes(proposal.file);
-      if (isSame) this.round.isWaitedFor = true;
+      if (isSame(this.round, proposal) && [undefined, this.round.file].includes(proposal.file))
+        this.round.isWaitedFor = true;
       else this.finish(`the nodes are about to use version ${this.round.version} of the configuration: try again`);
       return;
     }
@@ -142,9 +146,8 @@ export class ConfigurationUpdates {
       else if (dependencies.membership.isAhead) this.finish(AHEAD);
       else {
         this.offered = next;
-        dependencies.link.sendSafe(
-          encodeProposal({ number: ++this.proposals, ring, version: next.version, text: next.text, file }),
-        );
+        const { version, text, digest } = next;
+        dependencies.link.sendSafe(encodeProposal({ number: ++this.proposals, ring, version, text, digest, file }));
       }
     }, file);
   }
@@ -168,11 +171,11 @@ export class ConfigurationUpdates {
 
   private prepare(round: Round): void {
     const { dependencies, offered } = this;
-    const { proposer, number, version, text, file } = round;
+    const { proposer, number, version, file } = round;
     const answer = (problem = ''): void => dependencies.link.sendSafe(encodeAnswer({ proposer, number, problem }));
     if (file !== undefined && version <= dependencies.inUse().version) answer(this.outdated);
-    else if (text === dependencies.inUse().text) answer();
-    else if (offered?.text === text && this.requests[0]!.file === file) {
+    else if (round.text === dependencies.inUse().text) answer(problemOf(dependencies.inUse(), round));
+    else if (offered !== undefined && isSame(offered, round) && this.requests[0]!.file === file) {
       round.next = offered;
       answer();
     } else {
@@ -213,11 +216,17 @@ export class ConfigurationUpdates {
   }
 }
 
-function problemOf(next: Candidate, { version, text }: Proposal): string | undefined {
+function isSame(one: Content, other: Content): boolean {
+  return one.text === other.text && !digestsDiffer(one.digest, other.digest);
+}
+
+function problemOf(next: Content & Pick<Candidate, 'refusal'>, proposal: Proposal): string | undefined {
+  const { version, text } = proposal;
   if (next.version < version) return `it has version ${next.version}: copy the new file there, and try again`;
   if (next.refusal !== undefined) return next.refusal;
-  if (next.text === text) return undefined;
+  if (isSame(next, proposal)) return undefined;
   if (next.version > version)
     return `it has the newer version ${next.version}: give all nodes that file, and try again`;
-  return `its version ${next.version} differs in the nodes or their votes: give all nodes the same file, and try again`;
+  const where = next.text === text ? 'from the file of the node that reloads' : 'in the nodes or their votes';
+  return `its version ${next.version} differs ${where}: give all nodes the same file, and try again`;
 }

@@ -1,3 +1,4 @@
+import { hashOfText } from 'chorale/sdk/internal';
 import { childrenOf, isSecretParameter, maskedValue, type ClusterElement, type Logger } from 'chorale/sdk/engine';
 import { problemText, type Resource, type RmConfiguration, type Service } from '../configuration/types.js';
 import type { Policy, ServicePolicy } from '../model/policy.js';
@@ -113,18 +114,10 @@ function servicePolicyOf(service: Service, masksValues: boolean): ServicePolicy 
 }
 
 /**
- * Two independent 32-bit hashes. Passwords are left out, because the hash is multicast and recorded.
+ * Passwords are left out, because the hash is multicast and recorded.
  * @param masksValues also those inside values, such as mount options
  */
 function hashOf(value: unknown, masksValues = true): string {
   const shown = (one: unknown): unknown => (typeof one === 'string' && masksValues ? maskedValue('', one) : one);
-  const text = JSON.stringify(value, (key, one: unknown) => (isSecretParameter(key) ? '' : shown(one)));
-  let [a, b] = [0x811c9dc5, text.length];
-  for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at);
-    a = Math.imul(a ^ code, 0x01000193);
-    b = Math.imul(b ^ code, 0x5bd1e995);
-    b ^= b >>> 15;
-  }
-  return `${(a >>> 0).toString(36)}-${(b >>> 0).toString(36)}`;
+  return hashOfText(JSON.stringify(value, (key, one: unknown) => (isSecretParameter(key) ? '' : shown(one))));
 }

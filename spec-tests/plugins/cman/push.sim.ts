@@ -2,6 +2,7 @@ import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import { SimulatedCluster, type ConfiguredCluster } from 'chorale/testing';
 import type { MachineCluster } from '../../../core/sdk/testing/configured/cluster.js';
+import { pluginViews } from '../../../core/daemon/monitoring/overview/plugin-views.js';
 import type { QuorumEngine } from '../../../core/services/quorum/engine.js';
 
 const TRUSTED = '<totem token="1000" secauth="off"/>';
@@ -141,6 +142,38 @@ describe('a pushed cluster.conf', () => {
     await cluster.settled(cluster.daemon(1).reload());
     await cluster.run(1000);
     await expectEverywhere(open(3), 3);
+  });
+
+  it('is not reloaded from files that differ under one version', async () => {
+    await form();
+    for (const id of cluster.nodeIds) cluster.machine(id).configuration = fileOf(2, id === 3 ? 'other' : 'one');
+    await rejects(cluster.settled(cluster.daemon(1).reload()), /no node uses version 2.*node 3: .*differs/);
+    expect(cluster.nodeIds.map(versionOf)).to.deep.equal([1, 1, 1]);
+  });
+
+  it('may differ in the settings of a host', async () => {
+    await form();
+    for (const id of cluster.nodeIds)
+      cluster.machine(id).configuration = fileOf(2, '', `${TRUSTED}<logging debug="${id === 3 ? 'on' : 'off'}"/>`);
+    await cluster.settled(cluster.daemon(1).reload());
+    await cluster.run(500);
+    expect(cluster.nodeIds.map(versionOf)).to.deep.equal([2, 2, 2]);
+  });
+
+  it('ends the warning about a node that has started with another file of the same version', async () => {
+    const warningsOn = (id: number): string[] =>
+      pluginViews([cluster.node(id).host.service('cman')!]).flatMap(({ warnings }) => warnings);
+    await form();
+    expect(warningsOn(1)).to.deep.equal([]);
+    cluster.crash(3);
+    cluster.machine(3).configuration = fileOf(1, 'other');
+    await cluster.start(3);
+    await cluster.formed(1, 2, 3);
+    expect(warningsOn(1).join()).to.match(/version 1 .* on n3 differs/);
+    expect(warningsOn(3).join()).to.match(/version 1 .* on n1, n2 differs/);
+    await cluster.settled(push(fileOf(2)));
+    await expectEverywhere(fileOf(2), 2);
+    expect(cluster.nodeIds.flatMap(warningsOn)).to.deep.equal([]);
   });
 
   it('is neither sent nor fetched over a ring that anyone can read and forge', async () => {

@@ -9,6 +9,7 @@ import { CPG } from '../../../../core/services/cpg/conditions.js';
 import { MAINTENANCE_CONDITIONS } from '../../../../core/services/maintenance/conditions.js';
 import { SUPERVISION } from '../../../../core/sdk/supervision/conditions.js';
 import { AMF } from '../../../../plugins/amf/conditions.js';
+import { CMAN } from '../../../../plugins/cman/conditions.js';
 import { QUORUM_DISK } from '../../../../plugins/cman/qdisk/conditions.js';
 import { FENCE } from '../../../../plugins/fence/conditions.js';
 import { RGMANAGER } from '../../../../plugins/rgmanager/conditions.js';
@@ -18,7 +19,7 @@ type Table = { readonly rows: Readonly<Record<string, ConditionDefinition>> };
 /** All tables of the product, by their section in the manual. */
 export const SECTIONS: Readonly<Record<string, readonly Table[]>> = {
   Applications: [WORKLOADS, SUPERVISION],
-  'Quorum and membership': [MEMBERSHIP],
+  'Quorum and membership': [MEMBERSHIP, CMAN],
   'The quorum disk': [QUORUM_DISK],
   Maintenance: [MAINTENANCE_CONDITIONS],
   'This node': [NODE, MANAGEMENT, CPG],

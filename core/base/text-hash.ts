@@ -1,0 +1,11 @@
+/** @internal Two independent 32-bit hashes, by which nodes compare their configurations. Releases must agree on the result. */
+export function hashOfText(text: string): string {
+  let [a, b] = [0x811c9dc5, text.length];
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    a = Math.imul(a ^ code, 0x01000193);
+    b = Math.imul(b ^ code, 0x5bd1e995);
+    b ^= b >>> 15;
+  }
+  return `${(a >>> 0).toString(36)}-${(b >>> 0).toString(36)}`;
+}
