@@ -231,17 +231,19 @@ describe('rgmanager: requests', () => {
   });
 
   it('neither checks, stops nor fails over a frozen service', async () => {
-    const world = await started([service('web')], { fenceDaemon: { post_fail_delay: '0' } });
+    const world = await started([service('web'), service('db', { autostart: '0' })]);
     await world.request('freeze', 'web');
     for (const action of ['disable', 'stop', 'restart', 'relocate', 'enable'] as const)
       expect(await codeOf(world, action, 'web')).to.equal('frozen');
     await world.cluster.run(3000);
     expect(world.calls).to.deep.equal([]);
+    // A silent node is fenced only for a service that is not frozen.
+    await world.request('enable', 'db');
     world.powerOff(1);
     await world.reaches('web', 'stopped');
-    expect(world.actions).to.deep.equal([]);
+    expect(world.actions.join()).not.to.contain('web');
     await world.request('unfreeze', 'web');
-    await world.reaches('web', 'started', 2);
+    await world.reaches('web', 'started', 3);
   });
 
   it('starts nothing while services are locked', async () => {

@@ -15,6 +15,11 @@ import {
   WatchedCluster,
   fileOf,
 } from '../../core/host/authority/pair-cluster.js';
+import { Checker } from '../../plugins/fence/search/checker.js';
+import { parseHistory } from '../../plugins/fence/search/history.js';
+import { recover } from '../../plugins/fence/search/liveness.js';
+import { narrowWorld } from '../../plugins/fence/search/narrow-world.js';
+import { perform } from '../../plugins/fence/search/steps.js';
 
 const NODES = [1, 2];
 /** Longer than a failure's detection, the race of a pair and a fencing. */
@@ -198,7 +203,7 @@ describe('a frozen workload of a pair whose halves both keep quorum', function (
 
         if (given.manager === 'amf')
           for (const id of NODES)
-            it(`is unfrozen during the cut on node ${id}`, async () => {
+            it(`has one copy if it is unfrozen during the cut on node ${id}`, async () => {
               await cut();
               await freeze(id, false);
               await assertTakeover(id);
@@ -248,4 +253,24 @@ describe('a frozen workload of a pair whose halves both keep quorum', function (
       await cluster.run(FAILOVER_MS);
       expect(actions).to.include('off 2');
     });
+});
+
+describe('a frozen workload of a pair whose halves both go on', () => {
+  it('does not delay the fencing that ends the split brain', async () => {
+    // These nodes cannot store their voters, like a node beside Corosync.
+    const world = await narrowWorld(parseHistory('cman_pair 2 off rgmanager 20 1: split 2 1').setting);
+    const { cluster, hosts } = world;
+    try {
+      await recover(world, (world.observer = new Checker(world)));
+      const engine = cluster.node(1).host.service('rgmanager')!.engine as ManagerEngine;
+      const request = { action: 'freeze', service: engine.status.services[0]!.name } as const;
+      const result = new Promise((resolve) => engine.request(request, resolve));
+      expect(await cluster.settled(result)).to.include({ code: 'success' });
+      perform(world, 'split', world.host(2));
+      await cluster.run(FAILOVER_MS);
+      expect(hosts.filter(({ hasPower }) => hasPower)).to.have.length(1);
+    } finally {
+      cluster.close();
+    }
+  });
 });
