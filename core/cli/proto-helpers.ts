@@ -94,9 +94,11 @@ function unlessEmpty(writer: Writer$, tag: number, bytes: Uint8Array): void {
     const gaps: Gap$[] = [];
     const rest = encodedWith(write, message, gaps);
     if (gaps.length === 0) return [rest];
-    const all = gaps.flatMap(({ offset, bytes }, at) => [rest.subarray(gaps[at - 1]?.offset ?? 0, offset), bytes]);
-    const { offset } = gaps.at(-1)!;
-    return offset === rest.length ? all : [...all, rest.subarray(offset)];
+    const all: Uint8Array[] = [];
+    let from = 0;
+    for (const { offset, bytes } of gaps) all.push(rest.subarray(from, (from = offset)), bytes);
+    if (from < rest.length) all.push(rest.subarray(from));
+    return all;
   };
   return { ...plain, parts };
 }

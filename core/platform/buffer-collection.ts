@@ -8,14 +8,14 @@ import { runInNewContext } from 'node:vm';
 import { optionalNative } from './native.js';
 
 const MIB = 1024 * 1024;
-/** Half of the least room that V8 leaves between two full collections. */
-const MIN_GROWTH_BYTES = 4 * MIB;
+/** V8 leaves at least 8 MiB between two full collections, and frees a minor collection's buffers only during the next interval. */
+const MIN_GROWTH_BYTES = 3 * MIB;
 const MAX_GROWTH_BYTES = 16 * MIB;
 /** A daemon's thread looks at its heap after buffers of this size. */
 const WATCH_BYTES = MIB;
 /** A program does so after messages of this size, which have several copies. */
 const CHECK_BYTES = MIB / 4;
-/** A program with a larger heap has more room, and a collection that is forced on it could take long. */
+/** A collection that is forced on a larger heap could take long, so such a program is left to V8. */
 const MAX_PROGRAM_HEAP_BYTES = 64 * MIB;
 
 type Collect = (options: { type: 'minor' }) => void;
@@ -28,23 +28,23 @@ let leastBytes = Infinity;
 /** For a thread of the daemon, whatever code allocates the buffers. */
 export function collectBuffersEarly(): void {
   const native = optionalNative();
-  if (native !== undefined) new native.BufferWatch(WATCH_BYTES, () => collectIfGrown(Infinity));
+  // A buffer that survives two minor collections needs a full one, so they are as rare as the room allows. See `setV8Flags`.
+  const growthOf = (heapBytes: number): number => Math.min(Math.max(heapBytes / 3, MIN_GROWTH_BYTES), MAX_GROWTH_BYTES);
+  if (native !== undefined) new native.BufferWatch(WATCH_BYTES, () => collectIfGrown(growthOf));
 }
 
 /** For a client library, which has sent or received so many bytes. It leaves a program alone while only the program allocates. */
 export function collectBuffersAfter(bytes: number): void {
   if ((uncheckedBytes += bytes) < CHECK_BYTES) return;
   uncheckedBytes = 0;
-  collectIfGrown(MAX_PROGRAM_HEAP_BYTES);
+  collectIfGrown((heapBytes) => (heapBytes > MAX_PROGRAM_HEAP_BYTES ? Infinity : MIN_GROWTH_BYTES));
 }
 
-function collectIfGrown(maxHeapBytes: number): void {
+function collectIfGrown(growthOf: (heapBytes: number) => number): void {
   const { external_memory: bufferBytes, used_heap_size: heapBytes } = getHeapStatistics();
   leastBytes = Math.min(leastBytes, bufferBytes);
-  // A buffer that survives two minor collections needs a full one, so they are as rare as the room allows. That grows with the heap.
-  const growthBytes = Math.min(Math.max(heapBytes / 3, MIN_GROWTH_BYTES), MAX_GROWTH_BYTES);
   // During the marking of a full collection, V8 would finish all of that in one pause instead.
-  if (bufferBytes - leastBytes < growthBytes || heapBytes > maxHeapBytes || isMarking) return;
+  if (bufferBytes - leastBytes < growthOf(heapBytes) || isMarking) return;
   if (collect === undefined) watchMarking();
   (collect ??= collector())({ type: 'minor' });
   leastBytes = Infinity;

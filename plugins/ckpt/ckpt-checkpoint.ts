@@ -13,7 +13,7 @@ import {
 import { checkRetention, type CreationAttributes } from './attributes.js';
 import { CkptChanges } from './changes.js';
 import type { Ckpt } from './client.js';
-import { CreationFlags, OpenFlags, Operations, PART_BYTES, SectionsChosen } from './protocol.js';
+import { CreationFlags, ELEMENT_BYTES, LONG_REQUEST_BYTES, OpenFlags, Operations, SectionsChosen } from './protocol.js';
 import { fromWire } from './records.js';
 import { CkptSectionIteration } from './section-iteration.js';
 import {
@@ -165,8 +165,8 @@ export class CkptCheckpoint {
   async write(ioVector: readonly WriteVectorInput[]): Promise<void> {
     const elements = writeElements(ioVector);
     this.beginChange();
-    const bytes = elements.reduce((sum, { id, data }) => sum + id.length + data.length + 32, 0);
-    const isLong = bytes > PART_BYTES;
+    const bytes = elements.reduce((sum, { id, data }) => sum + id.length + data.length + ELEMENT_BYTES, 0);
+    const isLong = bytes > LONG_REQUEST_BYTES;
     const operation = isLong || this.writesAll ? Operations.write : Operations.writeActive;
     const { error, element, cause } = await this.ckpt.request(operation, { handle: this.number, elements }, bytes);
     if (error !== SaErrorCode.OK) throw new CkptVectorError(error, element, cause);
@@ -177,7 +177,7 @@ export class CkptCheckpoint {
     const id = sectionIdBytes(sectionId);
     const data = toBytes(content, 'the data of a section', SaError);
     this.beginChange();
-    const isLong = data.length > PART_BYTES;
+    const isLong = data.length > LONG_REQUEST_BYTES;
     const operation = isLong || this.writesAll ? Operations.overwrite : Operations.overwriteActive;
     await this.ckpt.request(operation, { handle: this.number, id, data }, data.length);
   }
@@ -190,7 +190,7 @@ export class CkptCheckpoint {
   async read(ioVector: readonly ReadVectorElement[]): Promise<Uint8Array[]> {
     const elements = readElements(ioVector);
     this.check(OpenFlags.READ);
-    const bytes = elements.reduce((sum, { id }) => sum + id.length + 32, 0);
+    const bytes = elements.reduce((sum, { id }) => sum + id.length + ELEMENT_BYTES, 0);
     const { error, element, cause, sizes, data, rest } = await this.ckpt.request(
       Operations.read,
       { handle: this.number, elements },

@@ -11,6 +11,11 @@ interface Reader {
   readonly rests: Map<number, Rest>;
 }
 
+interface FirstPart {
+  readonly data: Uint8Array;
+  readonly rest: number;
+}
+
 interface Rest {
   data: Uint8Array;
 }
@@ -40,16 +45,17 @@ export class LocalReads {
   }
 
   /** Joins the data for a reply that is sent at once. Data that does not fit is kept under the number `rest`. */
-  *collect(owner: OwnerId, parts: readonly Uint8Array[]): Steps<{ data: Uint8Array; rest: number }> {
-    const length = lengthOf(parts);
+  *collect(owner: OwnerId, parts: readonly Uint8Array[]): Steps<FirstPart> {
+    if (parts.length === 1) return this.firstPartOf(owner, parts[0]!);
+    this.checkRoom(owner, lengthOf(parts));
+    return this.firstPartOf(owner, yield* concatInSteps(parts), false);
+  }
+
+  /** The same for one part. Throws ERR_NO_RESOURCES. */
+  firstPartOf(owner: OwnerId, data: Uint8Array, isView = true): FirstPart {
+    if (data.length <= PART_BYTES) return { data, rest: 0 };
+    this.checkRoom(owner, data.length);
     const { rests } = this.reader(owner);
-    const waiting = rests.size && [...rests.values()].reduce((sum, { data }) => sum + data.length, 0);
-    if (waiting + length > MAX_READ_BYTES) {
-      throw new SaError('ERR_NO_RESOURCES', `a client can read at most ${MAX_READ_BYTES} bytes at a time`);
-    }
-    const isView = parts.length === 1;
-    const data = isView ? parts[0]! : yield* concatInSteps(parts);
-    if (length <= PART_BYTES) return { data, rest: 0 };
     const rest = (this.lastRest = nextNumber(this.lastRest, rests));
     const kept = { data };
     rests.set(rest, kept);
@@ -108,6 +114,13 @@ export class LocalReads {
   clientGone(owner: OwnerId): void {
     for (const rest of this.readers.get(owner)?.rests.values() ?? []) this.views.delete(rest);
     this.readers.delete(owner);
+  }
+
+  private checkRoom(owner: OwnerId, more: number): void {
+    let bytes = more;
+    for (const { data } of this.reader(owner).rests.values()) bytes += data.length;
+    if (bytes > MAX_READ_BYTES)
+      throw new SaError('ERR_NO_RESOURCES', `a client can read at most ${MAX_READ_BYTES} bytes at a time`);
   }
 
   private reader(owner: OwnerId): Reader {

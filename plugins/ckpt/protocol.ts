@@ -102,7 +102,11 @@ export const SA_CKPT_DEFAULT_SECTION_ID = new Uint8Array(0);
 /** SA_CKPT_GENERATED_SECTION_ID: the service generates the id. */
 export const SA_CKPT_GENERATED_SECTION_ID = new Uint8Array(0);
 
-/** Larger requests and read results are split into parts of this size. */
+/** A longer request is sent in parts. That takes a second round trip, which matters little from this size on. */
+export const LONG_REQUEST_BYTES = 512 * 1024;
+/** An element of a vector counts as this much besides its id and data, because a node decodes one message in one step. */
+export const ELEMENT_BYTES = 128;
+/** The size of the parts of long requests and read results. */
 export const PART_BYTES = 128 * 1024;
 /** So many fit into the memory that a client shares with its daemon, so none has to poll for room. */
 export const PARTS_IN_FLIGHT = 6;

@@ -5,7 +5,7 @@ import { Operations, PART_BYTES } from '../../../plugins/ckpt/protocol.js';
 import { A1, CkptCluster, READ, WRITE, bytes, text } from './cluster.js';
 import { Rogue } from './rogue.js';
 
-const SIZE = 2.5 * PART_BYTES;
+const SIZE = 4.5 * PART_BYTES;
 const LARGE = { ...A1, maxSectionSize: 40 * PART_BYTES, checkpointSize: 160 * PART_BYTES };
 
 async function started() {

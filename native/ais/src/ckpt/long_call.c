@@ -4,6 +4,8 @@
 
 #include "ckpt.h"
 
+/* plugins/ckpt/protocol.ts has the reasons for these sizes. */
+#define LONG_REQUEST_BYTES (512 * 1024)
 #define PART_BYTES (128 * 1024)
 
 struct whole {
@@ -13,7 +15,7 @@ struct whole {
 };
 
 bool is_long(size_t length) {
-    return length > PART_BYTES;
+    return length > LONG_REQUEST_BYTES;
 }
 
 static SaAisErrorT whole_arrived(void *about, const void *message) {

@@ -4,8 +4,8 @@
 
 #include "ckpt.h"
 
-/* Encoding overhead of an element, besides its id and data. */
-#define ELEMENT_BYTES 32
+/* An element counts as this much besides its id and data, because a node decodes one message in one step. */
+#define ELEMENT_BYTES 128
 
 /* Returns the result of a vector operation. An error also sets the program's index of the element that caused it. */
 static SaAisErrorT element_result(SaAisErrorT error, uint32_t element, SaUint32T *index) {
