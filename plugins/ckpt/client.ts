@@ -21,7 +21,16 @@ import { CkptCheckpoint } from './ckpt-checkpoint.js';
 import { lengthOf } from './copy.js';
 import type { CkptSectionIteration } from './section-iteration.js';
 import type { OpenReply, OpenRequest } from './messages.proto.js';
-import { LONG_REQUEST_BYTES, OpenFlags, Operations, PARTS_IN_FLIGHT, PART_BYTES, SERVICE, changed, replaced } from './protocol.js';
+import {
+  LONG_REQUEST_BYTES,
+  OpenFlags,
+  Operations,
+  PARTS_IN_FLIGHT,
+  PART_BYTES,
+  SERVICE,
+  changed,
+  replaced,
+} from './protocol.js';
 import { toWire } from './records.js';
 import { checkOpenFlags } from './space.js';
 
@@ -153,7 +162,9 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
   request<Q, R>(operation: Operation<Q, R>, request: Q, bytes = 0, options?: CallOptions<R>): Promise<R> {
     const confirming = this.#unconfirmed && OVERWRITING.has(operation.id) ? this.#confirmLocks() : undefined;
     if (confirming !== undefined) return confirming.then(() => this.request(operation, request, bytes, options));
-    return bytes <= LONG_REQUEST_BYTES ? this.call(operation, request, options) : this.#requestInParts(operation, request);
+    return bytes <= LONG_REQUEST_BYTES
+      ? this.call(operation, request, options)
+      : this.#requestInParts(operation, request);
   }
 
   /** Returns nothing if the answer is yes at once, so that the write keeps its place among the program's calls. */
