@@ -1,5 +1,7 @@
 import type { Timer } from 'chorale/sdk/engine';
+import { digestsDiffer } from './document-of.js';
 import { Notice, encodeFile } from './messages.js';
+import type { CmanNode } from './node-table.js';
 import type { Candidate, UpdateDependencies } from './update.js';
 
 export interface CatchUpDependencies extends UpdateDependencies {
@@ -68,6 +70,7 @@ export class CatchUp {
       else if (typeof next === 'string' || next.version < this.wanted.version) this.isBehind();
       // A later version in its own file is a draft that nobody has checked, and all other nodes would have to follow it.
       else if (file === undefined && next.version > this.wanted.version && !this.isHeldByMinority) this.isBehind();
+      else if (file === undefined && this.prefersFetchTo(next)) this.isBehind();
       else next.use((problem) => (problem === undefined ? this.caughtUp(file !== undefined) : this.isBehind()));
     }, file);
   }
@@ -79,6 +82,16 @@ export class CatchUp {
   private get isHeldByMinority(): boolean {
     const { holders, attempts } = this.wanted;
     return attempts >= 2 && 2 * holders.size < this.dependencies.membership.nodes.memberIds.length;
+  }
+
+  /**
+   * Its own file has the members' version, but is another one. If theirs has not come by the second retry, they may be unable to send it,
+   * and a warning is better than a node without quorum.
+   */
+  private prefersFetchTo({ version, digest }: Candidate): boolean {
+    const differs = ({ configuration: other }: CmanNode): boolean =>
+      other.version === version && digestsDiffer(other.digest, digest);
+    return this.wanted.attempts < 2 && this.dependencies.membership.nodes.all.some(differs);
   }
 
   private refuses(next: Candidate | string): boolean {

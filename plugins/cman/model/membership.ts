@@ -182,10 +182,10 @@ export class Membership {
   }
 
   private admit(node: CmanNode, transition: Transition): void {
+    node.configuration = { version: transition.configVersion, digest: transition.configDigest };
     if (transition.configVersion > this.configuration.version)
       this.listener.isOutdated(transition.configVersion, node.id);
     node.isDirty = transition.isDirty;
-    node.configuration = { version: transition.configVersion, digest: transition.configDigest };
     if (this.configuration.refusesDirty && this.isRefused(node, transition)) return;
     const { fencing } = node;
     if (node !== this.own && fencing.time > 0n && transition.fencedAt === 0n) {

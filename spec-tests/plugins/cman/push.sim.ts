@@ -22,6 +22,8 @@ describe('a pushed cluster.conf', () => {
   const isQuorate = (id: number): boolean => (cluster.node(id).host.service('quorum')!.engine as QuorumEngine).quorate;
   const versionOf = (id: number): number => Number(cluster.daemon(id).config.totem.configVersion);
   const push = (text: string, options = {}, id = 1): Promise<void> => cluster.daemon(id).push(text, options);
+  const warningsOn = (id: number): string[] =>
+    pluginViews([cluster.node(id).host.service('cman')!]).flatMap(({ warnings }) => warnings);
 
   async function form(text = fileOf(1)): Promise<void> {
     cluster = (await SimulatedCluster.fromConfiguration(text)) as ConfiguredCluster as MachineCluster;
@@ -35,6 +37,17 @@ describe('a pushed cluster.conf', () => {
     await cluster.run(500);
     for (const id of cluster.nodeIds)
       expect([cluster.machine(id).configuration, versionOf(id), isQuorate(id)]).to.deep.equal([text, version, true]);
+  }
+
+  /** Node 3 misses the reload of version 2, and returns with a file that it has not loaded. */
+  async function cutOffWithDraft(draft: string, text: string): Promise<void> {
+    cluster.partition([1, 2], [3]);
+    await cluster.formed(1, 2);
+    for (const id of cluster.nodeIds) cluster.machine(id).configuration = id === 3 ? draft : text;
+    await cluster.settled(cluster.daemon(1).reload());
+    cluster.partition();
+    await cluster.until(() => versionOf(3) === 2 && isQuorate(3), 'the new version');
+    await cluster.run(500);
   }
 
   it('replaces the file of every node, also after an edit in place', async () => {
@@ -161,8 +174,6 @@ describe('a pushed cluster.conf', () => {
   });
 
   it('ends the warning about a node that has started with another file of the same version', async () => {
-    const warningsOn = (id: number): string[] =>
-      pluginViews([cluster.node(id).host.service('cman')!]).flatMap(({ warnings }) => warnings);
     await form();
     expect(warningsOn(1)).to.deep.equal([]);
     cluster.crash(3);
@@ -174,6 +185,34 @@ describe('a pushed cluster.conf', () => {
     await cluster.settled(push(fileOf(2)));
     await expectEverywhere(fileOf(2), 2);
     expect(cluster.nodeIds.flatMap(warningsOn)).to.deep.equal([]);
+  });
+
+  it('is reloaded from files that differ only as editors save them, or in a password', async () => {
+    const fileWith = (password: string): string =>
+      fileOf(2, '', `${TRUSTED}<fencedevices><fencedevice name="a" agent="b" passwd="${password}"/></fencedevices>`);
+    await form();
+    cluster.machine(1).configuration = fileWith('one');
+    cluster.machine(2).configuration = `\uFEFF<?xml version="1.0"?>\n${fileWith('two')}\n`.replaceAll('\n', '\r\n');
+    cluster.machine(3).configuration = fileWith('one')
+      .replace('A comment', 'Another')
+      .replace('name="a" agent="b"', `agent='b'\n\tname='&#97;'`);
+    await cluster.settled(cluster.daemon(1).reload());
+    await cluster.run(500);
+    expect(cluster.nodeIds.map(versionOf)).to.deep.equal([2, 2, 2]);
+  });
+
+  it('replaces a draft of the same version on a node that was cut off', async () => {
+    await form();
+    await cutOffWithDraft(fileOf(2, 'draft'), fileOf(2));
+    await expectEverywhere(fileOf(2), 2);
+  });
+
+  it('leaves that draft in use if it cannot be fetched', async () => {
+    const open = (version: number, alias = ''): string => fileOf(version, alias, '<totem token="1000"/>');
+    await form(open(1));
+    await cutOffWithDraft(open(2, 'draft'), open(2));
+    expect(cluster.machine(3).configuration).to.equal(open(2, 'draft'));
+    expect(warningsOn(1).join()).to.match(/version 2 .* on n3 differs/);
   });
 
   it('is neither sent nor fetched over a ring that anyone can read and forge', async () => {
