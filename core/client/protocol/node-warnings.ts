@@ -11,7 +11,9 @@ const SLOW_ROTATION = 0.25;
 const RECENT_MS = 60_000;
 const MAX_LISTED_PATHS = 8;
 /** "node 1" or "nodes 1, 2 and 3", but neither a command's argument nor the start of a name or an address. */
-const NODE_IDS = /(?<![\w-]|fence )nodes? \d+(?:(?:, | and | or )\d+)*(?![\w-]|[.:]\w)/g;
+const NODE_IDS = /(?<![\w-]|fence )nodes? \d+(?:(?:, | and | or )\d+)*(?![\w-]|[.:]\w)/;
+/** Quotations have the operator's own names and commands, which must stay as they are. */
+const QUOTATION_OR_IDS = new RegExp(`"[^"]*"|${NODE_IDS.source}`, 'g');
 
 /** A condition, and the service that reports it, unless the node itself does. */
 export type NodeCondition = Condition & { readonly service?: string };
@@ -51,8 +53,8 @@ function withNodeNames(text: string, nodes: Overview['nodes']): string {
     // A number that is some node's name may not be an id at all.
     return !name || rest.startsWith(` (${name})`) || nodes.some((node) => node.name === id) ? id : `${id} (${name})`;
   };
-  return text.replace(NODE_IDS, (ids, at: number) =>
-    ids.replace(/\d+/g, (id) => named(id, text.slice(at + ids.length))),
+  return text.replace(QUOTATION_OR_IDS, (found, at: number) =>
+    found.startsWith('"') ? found : found.replace(/\d+/g, (id) => named(id, text.slice(at + found.length))),
   );
 }
 
