@@ -3,7 +3,7 @@ import { defineConditions } from 'chorale/sdk/engine';
 export const AMF = defineConditions({
   'amf-starts-nothing': {
     severity: 'critical',
-    follows: ['state-directory-unwritable', 'quorum-lost'],
+    follows: ['state-directory-unwritable', 'quorum-lost', 'fence-stuck', 'fence-pending'],
     text: 'AMF starts nothing on this node, because {obstacle}',
     notes:
       "Either [another partition may be active](data/durable-state.md#when-a-service-waits), the start records' disk " +

@@ -1,5 +1,8 @@
 import { expect } from 'chai';
 import { KNOWN_GROUPS } from '../../../core/base/known-groups.js';
+import { conditionsIn } from '../../../core/client/protocol/condition-views.js';
+import { faultsOf } from '../../../core/client/protocol/faults.js';
+import { pluginViews } from '../../../core/daemon/monitoring/overview/plugin-views.js';
 import { openCpg } from '../../../core/services/cpg/client/index.js';
 import { Operations } from '../../../plugins/amf/protocol.js';
 import { openFence } from '../../../plugins/fence/client.js';
@@ -230,6 +233,16 @@ describe('a frozen workload of a pair whose halves both keep quorum', function (
       }
     });
   }
+
+  it("shows AMF's wait as a consequence of the delayed fencing", async () => {
+    await start({ manager: 'amf', provider: 'cman', owner: 1 });
+    await cut();
+    const { host } = cluster.simulated.node(1);
+    const views = pluginViews(['fence', 'amf'].map((name) => host.service(name)!));
+    const faults = faultsOf(views.flatMap((view) => conditionsIn(view)));
+    const { consequences } = faults.find(({ cause }) => cause.code === 'fence-pending')!;
+    expect(consequences.map(({ code }) => code)).to.include('amf-starts-nothing');
+  });
 
   for (const lagMs of [0, 2000, 4500, 5000, 5500, 7000, 10_000])
     it(`costs one node its power if node 2 unfreezes it, and node 1 does ${lagMs} ms later`, async () => {
