@@ -3,12 +3,12 @@ import { runLoneStart } from './lone-start-run.js';
 
 export const mutations: readonly Mutation[] = [
   {
-    breaks: 'a provisional domain loses a merge',
+    breaks: 'the state of the running peer wins a merge',
     scenario: runLoneStart,
     property: 'fence: the work of that peer',
     seed: 1,
-    file: 'plugins/fence/engine.ts',
-    find: 'return this.state.isProvisional;',
-    replace: 'return false;',
+    file: 'core/replication/branch-order.ts',
+    find: 'recency(b) - recency(a) ||',
+    replace: 'birth(b) - birth(a) ||',
   },
 ];
