@@ -128,7 +128,9 @@ export class Admission {
     this.isUpToDate ||= this.hasCompleteList(domain) && (!this.isMember || unfencing.port === 'open');
     const isReady = wantsToJoin && state === 'member' && unfencing.isDone && this.dependencies.isFenceable();
     if (isReady && this.mayTakeOver(domain)) this.phase = 'active';
-    if (domain.members.some((member) => !domain.nodes.has(member))) this.doAllKeepLists = false;
+    // A daemon that stops gracefully ends its engine before it leaves the ring, but it takes over nothing any more.
+    const keepsList = (member: number) => domain.nodes.has(member) || domain.state.records.get(member)?.hasStopped;
+    if (!domain.members.every(keepsList)) this.doAllKeepLists = false;
     else this.doAllKeepLists ||= this.mayTakeOver(domain);
     this.sendReport(domain);
   }

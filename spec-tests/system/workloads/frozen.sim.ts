@@ -239,6 +239,20 @@ describe('a frozen workload without quorum', function () {
     });
   }
 
+  for (const manager of ['amf', 'rgmanager'] as const)
+    for (const steps of [[[3], [2]], [[2, 3]]])
+      it(`${manager}: keeps running when the other daemons stop gracefully, as ${JSON.stringify(steps)}`, async () => {
+        await start({ manager, fencing: '' });
+        await freeze(true, 'other');
+        for (const ids of steps) await Promise.all(ids.map((id) => cluster.leave(id)));
+        await cluster.run(20_000);
+        expect(actions).to.deep.equal([]);
+        await cluster.start(2, 3);
+        // AMF takes a running copy back only while it is frozen.
+        await cluster.run(1000);
+        await assertUndisturbed();
+      });
+
   it('is adopted by a resource manager that restarts without quorum', async () => {
     await start({ manager: 'rgmanager', fencing: '' });
     cutAll();
