@@ -20,8 +20,8 @@ const policyOf = (thread) => Number(read(thread, 'stat').split(') ')[1].split(' 
 const ownThread = () => readlinkSync('/proc/thread-self').split('/').at(-1);
 const raised = () => threads().filter((thread) => priorityOf(thread) > 0);
 
-async function until(condition) {
-  do await delay(20);
+async function until(condition, intervalMs = 20) {
+  do await delay(intervalMs);
   while (!condition());
 }
 
@@ -125,7 +125,8 @@ const scenarios = {
   async spare(threadsOfNode) {
     await compileUntilIdlePolicy();
     const others = withIdlePolicy().filter((thread) => !threadsOfNode.includes(thread) || thread === ownThread());
-    await until(() => withIdlePolicy().length === 0);
+    // Each collection of this loop's garbage is work for V8's threads, which must have none for a second.
+    await until(() => withIdlePolicy().length === 0, 300);
     return others;
   },
   /** V8 has work as SCHED_IDLE, and then the only CPU becomes busy. Returns the milliseconds until V8 has ordinary priority again. */
