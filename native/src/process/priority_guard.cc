@@ -26,9 +26,11 @@ namespace {
 constexpr int64_t kMillisecond = 1'000'000;
 /** One time slice of SCHED_RR: if all threads had one priority, a loop could wait this long behind each of them. */
 constexpr int64_t kQuietInterval = 100 * kMillisecond;
-/** The interval while a loop is at work, and for `kAlertTime` after each millisecond that V8's threads have worked. */
+/** The interval while a loop is at work, and in a daemon that is in use for `kAlertTime` after each millisecond that V8's threads have worked. */
 constexpr int64_t kAlertInterval = 2 * kMillisecond;
 constexpr int64_t kAlertTime = 50 * kMillisecond;
+/** A loop that uses less of a CPU only passes the token on. */
+constexpr int64_t kIdleLoadDivisor = 40;
 /** Longer than the services' budget for a turn, so that an ordinary turn does not count. */
 constexpr int64_t kOverloadTime = 10 * kMillisecond;
 /** From Linux 6.12 on, a waking thread preempts one with a longer time slice. The shares of CPU time stay the same. */
@@ -66,7 +68,9 @@ struct GuardedLoop {
   int64_t sampledAt = MonotonicNs(), restedAt = sampledAt, idleTime = 0, cpuTime = 0;
   /** The CPU time that V8 is owed for the load since the previous sample. It is negative at a light load. */
   int64_t owedTime = 0;
-  bool isAtWork = false, isBlocked = false;
+  bool isAtWork = false, isBlocked = false, isInUse = false;
+  /** The start of the period over which `isInUse` is measured. */
+  int64_t periodAt = sampledAt, periodCpuTime = 0;
 
   int64_t IdleTime() const {
     const int64_t own = waited;
@@ -89,6 +93,8 @@ struct GuardedLoop {
     const int64_t length = now - std::exchange(sampledAt, now), tenth = length / 10;
     const int64_t idleBefore = std::exchange(idleTime, IdleTime()), cpuBefore = std::exchange(cpuTime, CpuTimeOf(thread));
     owedTime = std::min(kDebtFactor * (cpuTime - cpuBefore - length / kLightLoadDivisor), length / kMaxShareDivisor);
+    if (now - periodAt >= kQuietInterval)
+      isInUse = cpuTime - std::exchange(periodCpuTime, cpuTime) > (now - std::exchange(periodAt, now)) / kIdleLoadDivisor;
     const bool hasRested = idleTime - idleBefore >= tenth;
     if (hasRested) restedAt = now;
     isAtWork = IdleTime() == idleTime;
@@ -220,12 +226,13 @@ class PriorityGuard {
   bool Review() {
     const std::lock_guard lock(mutex_);
     const int64_t now = MonotonicNs();
-    bool isAtWork = false, isBlocked = false;
+    bool isAtWork = false, isBlocked = false, isInUse = false;
     int64_t busyTime = 0;
     for (GuardedLoop& loop : loops_) {
       loop.Sample(now, threads_);
       if (loop.thread == main_) debt_ += loop.owedTime;
       isAtWork |= loop.isAtWork;
+      isInUse |= loop.isInUse;
       isBlocked |= loop.isBlocked;
       busyTime = std::max(busyTime, now - loop.restedAt);
     }
@@ -239,6 +246,8 @@ class PriorityGuard {
       for (const pid_t thread : v8Threads_) Lend(thread, below);
       if (isBlocked) threads_.ForEach([&](pid_t thread) { Lend(thread, below); });
     }
+    // A starved thread that holds a lock is runnable. So an idle daemon has nothing to watch while V8's threads sleep.
+    if (now < alertUntil_ && !isInUse && !IsV8Runnable()) alertUntil_ = now;
     return isAtWork || needsV8 || now < alertUntil_ || spareCpu_.isWaiting();
   }
 
