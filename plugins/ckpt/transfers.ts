@@ -12,12 +12,13 @@ interface Incomplete extends Transfer {
   /** Has the announced length of the request. The parts are views of it as far as they fit, and then need no joining. */
   readonly whole: Uint8Array;
   length: number;
-  /** A snapshot or a merge may still read the parts. */
+  /** A snapshot or a merge may still read the parts, so their memory must neither change nor be freed. */
   isShared: boolean;
 }
 
 /** A request that has arrived in parts. */
 export interface Reassembled {
+  /** The caller may keep and change it. */
   readonly body: Uint8Array;
   /** Frees the body, which has lived too long for a minor garbage collection. Nothing may have a view of it. */
   free(): void;
@@ -60,8 +61,9 @@ export class Transfers {
   *take(owner: OwnerId, transfer: number): Steps<Reassembled | undefined> {
     const known = this.remove(owner, transfer);
     if (known === undefined) return undefined;
-    const body = known.length === known.whole.length ? known.whole : yield* concatInSteps(known.parts);
-    return { body, free: () => void (known.isShared || (body.buffer as ArrayBuffer).transfer(0)) };
+    const isReusable = known.length === known.whole.length && !known.isShared;
+    const body = isReusable ? known.whole : yield* concatInSteps(known.parts);
+    return { body, free: () => void (body.buffer as ArrayBuffer).transfer(0) };
   }
 
   *values(): Generator<Transfer, void> {

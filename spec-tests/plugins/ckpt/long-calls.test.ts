@@ -1,7 +1,10 @@
 import { expect } from 'chai';
 import { SaErrorCode } from 'chorale/sdk';
+import { finishSteps } from 'chorale/sdk/engine';
 import { WriteReply, WriteRequest } from '../../../plugins/ckpt/messages.proto.js';
 import { Operations, PART_BYTES } from '../../../plugins/ckpt/protocol.js';
+import { RecordLoader, stableRecordsOf } from '../../../plugins/ckpt/records.js';
+import { CheckpointSpace } from '../../../plugins/ckpt/space.js';
 import { A1, CkptCluster, READ, WRITE, bytes, text } from './cluster.js';
 import { Rogue } from './rogue.js';
 
@@ -62,6 +65,18 @@ describe('CKPT calls that exceed one message', function () {
         expect(read!.every((byte) => byte === round + at)).to.equal(true);
       }
     }
+  });
+
+  it('keeps the parts of a request in a snapshot, although a section takes over the request and changes', () => {
+    const space = new CheckpointSpace();
+    const snapshot = () => finishSteps(stableRecordsOf(space, (stage) => new RecordLoader(stage)));
+    space.transfers.part('1.1.1', 1, bytes('ab'), 4);
+    const [readAtOnce, readLater] = [[...snapshot()], snapshot()];
+    space.transfers.part('1.1.1', 1, bytes('cd'), 4);
+    const { body } = finishSteps(space.transfers.take('1.1.1', 1))!;
+    expect(text(body)).to.equal('abcd');
+    body.fill(0);
+    expect([...readLater]).to.deep.equal(readAtOnce);
   });
 
   it('leaves no byte of the old content after a shorter overwrite', async () => {
