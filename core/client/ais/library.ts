@@ -1,5 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
+import { concat } from '../../base/bytes.js';
 import { counterStart, nextNumber } from '../../base/counters.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
@@ -8,7 +9,15 @@ import type { ServiceConnection } from '../protocol/service-connection.js';
 import { BatchWriter, MAX_BATCHED_BYTES, forEachEvent, isBatch } from '../protocol/batches.js';
 import { REQUEST_HEADER_BYTES } from '../protocol/client-message.js';
 import { sessionTextOf } from '../protocol/connection-errors.js';
-import { EventReader, RequestWriter, viewed, type Notice, type Operation } from '../protocol/operations.js';
+import {
+  EventReader,
+  RequestWriter,
+  partsOf,
+  viewed,
+  type Codec,
+  type Notice,
+  type Operation,
+} from '../protocol/operations.js';
 import { CallbackQueue, type DispatchFlags, type QueueOptions, type SelectionObject } from './dispatch.js';
 import { SaError, saErrorOf } from '../protocol/ais/error.js';
 import { HandleDatabase, HandleType, badHandle } from './handles.js';
@@ -259,9 +268,10 @@ export abstract class AisHandle<C extends object> {
    * ERR_LIBRARY if the service is gone, ERR_TRY_AGAIN if the send queue is full.
    */
   protected start<Q, R>(operation: Operation<Q, R>, request: Q, done: (outcome: Outcome<R>) => void): void {
-    this.#ask(operation, request, (error, body) => {
+    const isSent = this.#askIfRoom(operation, request, (error, body) => {
       if (this.#state !== 'finalized') done(outcomeOf(operation, error, body));
     });
+    if (!isSent) throw new SendQueueFull();
   }
 
   /**
@@ -275,17 +285,19 @@ export abstract class AisHandle<C extends object> {
     const limitMs = timeout === SA_TIME_END ? Infinity : timeoutMs(timeout);
     if (limitMs === 0) throw timedOut();
     const deadline = limitMs === Infinity ? limitMs : this.clock.now() + limitMs;
-    for (;;) {
-      try {
-        return await this.#attempt(operation, request, deadline, options);
-      } catch (error) {
-        if (!(error instanceof SendQueueFull)) throw withCallerStack(error);
-      }
-      try {
+    try {
+      let reply = this.#attempt(operation, request, deadline, options);
+      if (reply !== undefined) return await reply;
+      // The program may change its buffers as soon as the call has returned its promise.
+      const body = concat(partsOf(operation.request, request));
+      const encoded = { id: operation.id, kind: operation.kind, request: ENCODED, reply: operation.reply };
+      while (reply === undefined) {
         await this.#within(deadline, this.#connection.writable());
-      } catch (error) {
-        throw withCallerStack(error);
+        reply = this.#attempt(encoded, body, deadline, options);
       }
+      return await reply;
+    } catch (error) {
+      throw withCallerStack(error);
     }
   }
 
@@ -372,15 +384,17 @@ export abstract class AisHandle<C extends object> {
     });
   }
 
+  /** Returns undefined if the send queue is full. */
   #attempt<Q, R>(
     operation: Operation<Q, R>,
     request: Q,
     deadline: number,
     { arrived, late }: CallOptions<R>,
-  ): Promise<R> {
-    return new Promise((resolve, reject) => {
+  ): Promise<R> | undefined {
+    let isFull = false;
+    const reply = new Promise<R>((resolve, reject) => {
       let over = false;
-      this.#ask(operation, request, (error, body) => {
+      isFull = !this.#askIfRoom(operation, request, (error, body) => {
         timer?.stop();
         const outcome = outcomeOf(operation, error, body);
         if (over) {
@@ -390,11 +404,13 @@ export abstract class AisHandle<C extends object> {
           resolve(outcome.reply);
         } else reject(outcome.error);
       });
+      if (isFull) return;
       const timer = this.#deadline(deadline, () => {
         over = true;
         reject(timedOut());
       });
     });
+    return isFull ? undefined : reply;
   }
 
   #deadline(deadline: number, passed: () => void): Timer | undefined {
@@ -402,10 +418,6 @@ export abstract class AisHandle<C extends object> {
     const timer = this.clock.timer(passed);
     timer.start(deadline - this.clock.now());
     return timer;
-  }
-
-  #ask<Q>(operation: Operation<Q, unknown>, request: Q, done: Done): void {
-    if (!this.#askIfRoom(operation, request, done)) throw new SendQueueFull();
   }
 
   #askIfRoom<Q>(operation: Operation<Q, unknown>, request: Q, done: Done): boolean {
@@ -479,6 +491,7 @@ export abstract class AisHandle<C extends object> {
 }
 
 const nothing = new Uint8Array(0);
+const ENCODED: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes.slice() };
 
 class SendQueueFull extends SaError {
   constructor() {

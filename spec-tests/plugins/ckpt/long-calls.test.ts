@@ -79,6 +79,19 @@ describe('CKPT calls that exceed one message', function () {
     expect([...readLater]).to.deep.equal(readAtOnce);
   });
 
+  it('lets the program reuse its buffer at once, although the write has to wait for the send queue', async () => {
+    const all = await CkptCluster.of([1]);
+    const checkpoint = await (await all.process()).open('C', LARGE);
+    await all.create(checkpoint, 's');
+    const buffer = new Uint8Array(2 * PART_BYTES).fill(1);
+    // These fill the wire, so that the writes fill the send queue.
+    const reads = Array.from({ length: 2000 }, () => checkpoint.read([{ sectionId: 's' }]));
+    const writes = Array.from({ length: 24 }, () => checkpoint.sectionOverwrite('s', buffer));
+    buffer.fill(2);
+    await all.settled(Promise.all([...reads, ...writes]));
+    expect((await all.read(checkpoint, 's')) === '\x01'.repeat(buffer.length)).to.equal(true);
+  });
+
   it('leaves no byte of the old content after a shorter overwrite', async () => {
     const { all, checkpoint } = await started();
     await all.settled(checkpoint.sectionOverwrite('s', 'b'.repeat(SIZE - 3)));
