@@ -102,8 +102,11 @@ export const SA_CKPT_DEFAULT_SECTION_ID = new Uint8Array(0);
 /** SA_CKPT_GENERATED_SECTION_ID: the service generates the id. */
 export const SA_CKPT_GENERATED_SECTION_ID = new Uint8Array(0);
 
-/** A longer request is sent in parts. That takes a second round trip, which matters little from this size on. */
-export const LONG_REQUEST_BYTES = 512 * 1024;
+/**
+ * A longer request is sent in parts, which takes a second round trip. With the longest section id, a request must fit into a datagram
+ * of `qb_ipc_type: socket`, which has 416 KiB under the usual net.core.wmem_max.
+ */
+export const LONG_REQUEST_BYTES = 350 * 1024;
 /** An element of a vector counts as this much besides its id and data, because a node decodes one message in one step. */
 export const ELEMENT_BYTES = 128;
 /** The size of the parts of long requests and read results. */

@@ -1,11 +1,13 @@
 import { expect } from 'chai';
-import { SaErrorCode } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, SaErrorCode } from 'chorale/sdk';
 import { finishSteps } from 'chorale/sdk/engine';
+import { MAX_ID_BYTES } from '../../../plugins/ckpt/attributes.js';
+import { CkptLibrary } from '../../../plugins/ckpt/client.js';
 import { WriteReply, WriteRequest } from '../../../plugins/ckpt/messages.proto.js';
-import { Operations, PART_BYTES } from '../../../plugins/ckpt/protocol.js';
+import { LONG_REQUEST_BYTES, Operations, PART_BYTES } from '../../../plugins/ckpt/protocol.js';
 import { RecordLoader, stableRecordsOf } from '../../../plugins/ckpt/records.js';
 import { CheckpointSpace } from '../../../plugins/ckpt/space.js';
-import { A1, CkptCluster, READ, WRITE, bytes, text } from './cluster.js';
+import { A1, CkptCluster, READ, RWC, WRITE, bytes, text } from './cluster.js';
 import { Rogue } from './rogue.js';
 
 const SIZE = 4.5 * PART_BYTES;
@@ -90,6 +92,31 @@ describe('CKPT calls that exceed one message', function () {
     buffer.fill(2);
     await all.settled(Promise.all([...reads, ...writes]));
     expect((await all.read(checkpoint, 's')) === '\x01'.repeat(buffer.length)).to.equal(true);
+  });
+
+  it('sends no message that exceeds a datagram under the usual net.core.wmem_max', async () => {
+    const all = await CkptCluster.of([1]);
+    const program = all.ais.cluster.program(1);
+    let longest = 0;
+    const connect = async (service: string) => {
+      const connection = await program.connect(service);
+      const send = connection.send.bind(connection);
+      connection.send = (message: Uint8Array) => {
+        longest = Math.max(longest, message.length);
+        send(message);
+      };
+      return connection;
+    };
+    const library = new CkptLibrary({ connect, clock: program.clock, entropy: program.entropy });
+    const ckpt = await all.settled(library.initialize({}, B_01_01));
+    const attributes = { ...LARGE, maxSectionIdSize: MAX_ID_BYTES };
+    const checkpoint = await all.settled(ckpt.checkpointOpen('C', attributes, RWC, SA_TIME_END));
+    for (const id of ['s', 's'.repeat(MAX_ID_BYTES)]) {
+      await all.create(checkpoint, id, 'a'.repeat(LONG_REQUEST_BYTES));
+      await all.settled(checkpoint.sectionOverwrite(id, 'b'.repeat(LONG_REQUEST_BYTES)));
+    }
+    // Linux doubles the limit, and subtracts 32 bytes.
+    expect(longest).to.be.within(LONG_REQUEST_BYTES, 2 * 212_992 - 32);
   });
 
   it('leaves no byte of the old content after a shorter overwrite', async () => {

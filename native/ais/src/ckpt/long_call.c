@@ -4,7 +4,7 @@
 
 #include "ckpt.h"
 
-/* plugins/ckpt/protocol.ts has the reasons for these sizes. */
+/* See plugins/ckpt/protocol.ts. These libraries send no datagrams, so they send longer requests whole. */
 #define LONG_REQUEST_BYTES (512 * 1024)
 #define PART_BYTES (128 * 1024)
 
