@@ -86,8 +86,11 @@ export class DirectoryDisk implements ServiceDisk {
       return new Promise((resolve) => this.write(request, resolve));
     }
     this.close(request.name);
-    if (request.op === 'remove') await removeInSteps(path);
-    else if (request.op === 'rename') {
+    if (request.op === 'remove') {
+      await removeInSteps(path, () => syncDirectory(this.directory));
+      return OK;
+    }
+    if (request.op === 'rename') {
       this.close(request.to);
       await rename(path, this.path(request.to));
     } else {

@@ -133,11 +133,14 @@ export async function remove(path: string, { recursive = false } = {}): Promise<
 /**
  * Like `remove`, for a large file beside a log. A file system frees all blocks of a file at once, which takes half a millisecond for
  * each megabyte if it discards them, and all syncs wait meanwhile. So the file shrinks in steps, unless somebody can still read it.
+ *
+ * @param makeDurable syncs the directory. That precedes the steps, or a power loss could leave a shortened file under its old name.
  */
-export async function removeInSteps(path: string): Promise<void> {
+export async function removeInSteps(path: string, makeDurable: () => Promise<void>): Promise<void> {
   const file = await open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK).catch(() => undefined);
   try {
     await remove(path);
+    await makeDurable();
     // After an error, closing the file frees the rest.
     if (file !== undefined) await shrink(file).catch(() => undefined);
   } finally {

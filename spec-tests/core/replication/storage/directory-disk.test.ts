@@ -142,6 +142,25 @@ describe("a service's disk", () => {
     expect(length).to.equal(size);
   });
 
+  it('shrinks a removed file only when no crash can bring its name back', async () => {
+    const { blockingCalls } = nativeCalls();
+    const { unlink, fsync, ftruncate } = blockingCalls;
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(join(directory, 'a'), new Uint8Array(1_000_000));
+    const calls: string[] = [];
+    Object.assign(blockingCalls, {
+      unlink: (...args: Parameters<typeof unlink>) => (calls.push('unlink'), unlink(...args)),
+      fsync: (...args: Parameters<typeof fsync>) => (calls.push('fsync'), fsync(...args)),
+      ftruncate: (...args: Parameters<typeof ftruncate>) => (calls.push('ftruncate'), ftruncate(...args)),
+    });
+    try {
+      expect(await submit(real, { op: 'remove', name: 'a' })).to.deep.equal({});
+    } finally {
+      Object.assign(blockingCalls, { unlink, fsync, ftruncate });
+    }
+    expect(calls).to.deep.equal(['unlink', 'fsync', 'ftruncate']);
+  });
+
   it('writes nothing outside its directory', async () => {
     const other = join(stateDir, 'other');
     writeFileSync(other, 'kept');
