@@ -45,8 +45,8 @@ function collectIfGrown(growthOf: (heapBytes: number) => number): void {
   leastBytes = Math.min(leastBytes, bufferBytes);
   // During the marking of a full collection, V8 would finish all of that in one pause instead.
   if (bufferBytes - leastBytes < growthOf(heapBytes) || isMarking) return;
-  if (collect === undefined) watchMarking();
-  (collect ??= collector())({ type: 'minor' });
+  if (collect === undefined && (collect = collector()) !== undefined) watchMarking();
+  collect?.({ type: 'minor' });
   leastBytes = Infinity;
 }
 
@@ -57,11 +57,16 @@ function watchMarking(): void {
   }).observe({ type: 'gc' });
 }
 
-/** Only a context that is created under the flag has the function. The code cache of a later thread needs the flag's old value. */
-function collector(): Collect {
-  if (globalThis.gc !== undefined) return globalThis.gc as Collect;
+/**
+ * Only a context that is created under the flag has the function. The program, and the code cache of a later thread, need the flag's old
+ * value. All threads share the flag, so the result is undefined if another one clears it meanwhile.
+ */
+function collector(): Collect | undefined {
+  const ofNewContext = (): Collect | undefined => runInNewContext('globalThis.gc') as Collect | undefined;
+  const exposed = ofNewContext();
+  if (exposed !== undefined) return exposed;
   setFlagsFromString('--expose-gc');
-  const found = runInNewContext('gc') as Collect;
+  const found = ofNewContext();
   setFlagsFromString('--no-expose-gc');
   return found;
 }

@@ -40,6 +40,24 @@ describe("V8's memory for a daemon's new objects", function () {
   });
 });
 
+describe("a client library's use of --expose-gc", function () {
+  this.timeout(20_000);
+
+  const typeOfGc = (other: string): string => {
+    const file = fileURLToPath(new URL('collector-flag.ts', import.meta.url));
+    const env = { ...process.env, NODE_OPTIONS: '' };
+    return execFileSync(process.execPath, [...programFile(file), other], { encoding: 'utf8', env }).trim();
+  };
+
+  it('leaves the flag as it was', () => {
+    expect([typeOfGc('nobody'), typeOfGc('the program')]).to.deep.equal(['undefined', 'function']);
+  });
+
+  it('survives that another thread clears the flag at the same time', () => {
+    expect(typeOfGc('a thread')).to.equal('undefined');
+  });
+});
+
 describe("the heap limit of a daemon's thread", () => {
   it('holds beside --max-old-space-size, which the daemon keeps', function () {
     this.timeout(20_000);
