@@ -161,7 +161,11 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
   /** @internal Sends a request, in parts if its size `bytes` exceeds one message. */
   request<Q, R>(operation: Operation<Q, R>, request: Q, bytes = 0, options?: CallOptions<R>): Promise<R> {
     const confirming = this.#unconfirmed && OVERWRITING.has(operation.id) ? this.#confirmLocks() : undefined;
-    if (confirming !== undefined) return confirming.then(() => this.request(operation, request, bytes, options));
+    if (confirming !== undefined) {
+      // The program may change its buffers as soon as the call has returned its promise.
+      const copy = structuredClone(request);
+      return confirming.then(() => this.request(operation, copy, bytes, options));
+    }
     return bytes <= LONG_REQUEST_BYTES
       ? this.call(operation, request, options)
       : this.#requestInParts(operation, request);

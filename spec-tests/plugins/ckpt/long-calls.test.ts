@@ -94,6 +94,23 @@ describe('CKPT calls that exceed one message', function () {
     expect((await all.read(checkpoint, 's')) === '\x01'.repeat(buffer.length)).to.equal(true);
   });
 
+  it("lets the program reuse its buffer at once, although the write waits for the confirmation of the program's locks", async () => {
+    const all = await CkptCluster.of([1]);
+    const program = all.ais.cluster.program(1);
+    const { clock, entropy } = program;
+    const library = new CkptLibrary({ connect: (service) => program.connect(service), clock, entropy });
+    const ckpt = await all.settled(library.initialize({}, B_01_01));
+    const checkpoint = await all.settled(ckpt.checkpointOpen('C', LARGE, RWC, SA_TIME_END));
+    await all.create(checkpoint, 's');
+    let answer: boolean | Promise<boolean> = Promise.resolve().then(() => (answer = true));
+    library.lockHolders.add({ confirm: () => answer });
+    const buffer = bytes('kept');
+    const written = checkpoint.sectionOverwrite('s', buffer);
+    buffer.fill(0);
+    await all.settled(written);
+    expect(await all.read(checkpoint, 's')).to.equal('kept');
+  });
+
   it('sends no message that exceeds a datagram under the usual net.core.wmem_max', async () => {
     const all = await CkptCluster.of([1]);
     const program = all.ais.cluster.program(1);
