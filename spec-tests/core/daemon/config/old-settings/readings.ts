@@ -79,8 +79,10 @@ function readPlugins({ entries, totem, nodes }: ClusterConfig): Reading {
     domains,
     services.map((one) => ({ ...one, root: callsOf(one.root) })),
   ];
+  // The digest covers the whole file, so every name would seem to have an effect.
+  const cman = { ...readCman(view, totem.tokenMs), digest: '' };
   return {
-    model: [readCman(view, totem.tokenMs), childrenOf([root], 'quorumd').map(diskOf), fencing, manager],
+    model: [cman, childrenOf([root], 'quorumd').map(diskOf), fencing, manager],
     messages,
   };
 }
