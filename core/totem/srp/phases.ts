@@ -107,6 +107,7 @@ export class RingPhases {
       awaitsVisit: () => !this.tokenListeners.isEmpty,
       ringIsIdle: (isHeld) => this.timers.ringIsIdle(isHeld),
       ringIsBusy: () => this.timers.ringIsBusy(),
+      installedTooEarly: () => this.membership.enterGather('a member has installed the ring during its recovery'),
       tokenLost: () => this.tokenLost(),
       callTokenAlongRing: () => this.timers.callSuccessor(),
       framesSent: () => {

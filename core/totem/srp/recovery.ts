@@ -2,6 +2,7 @@ import { sameRing } from '../../base/ring.js';
 import { byteOrderOf, Encapsulation, FrameType, frameTypeOf } from '../wire/header.js';
 import {
   MCAST_HEADER_BYTES,
+  isEncapsulated,
   mcastGuarantee,
   mcastIsOf,
   mcastOriginator,
@@ -42,6 +43,11 @@ export class Recovery {
   private installSeq = 0;
   /** Messages of the new ring up to this one are recovery messages whose contents are already in the old order. */
   restoredThrough = 0;
+  /**
+   * One of those is an ordinary message, which this node could never deliver. Its sender has installed the ring too early, as Corosync
+   * does after a failed recovery, whose count of rotations it keeps. That installation resets the count.
+   */
+  hasSkippedMessage = false;
   /** The highest old message that a transitional member delivered. The others may deliver it in the old configuration too. */
   private deliveredByPeers = 0;
 
@@ -56,7 +62,7 @@ export class Recovery {
       .map((node, i) => ({ node, entry: token.entries[i]! }))
       .filter(({ node, entry }) => ring.members.includes(node) && sameRing(entry.ringId, order.ringId));
     ring.transitional = peers.map(({ node }) => node);
-    this.setRetransFlag = false;
+    this.setRetransFlag = this.hasSkippedMessage = false;
     this.quietVisits = this.rotations = 0;
     this.installSeq = this.restoredThrough = ring.firstSeq;
     this.originated = this.originateTo = order.highSeq;
@@ -215,6 +221,11 @@ export class Recovery {
   }
 
   private restore(through: number): void {
+    const { forming, view } = this.ring;
+    for (let seq = this.restoredThrough; before(seq, through);) {
+      seq = next(seq);
+      this.hasSkippedMessage ||= forming.queue.has(seq) && !isEncapsulated(view, forming.queue.offsetAt(seq));
+    }
     this.restoreOldMessages(through);
     this.restoredThrough = later(this.restoredThrough, through);
   }

@@ -16,6 +16,8 @@ import type { ReceiveStall } from './receive-stall.js';
 export interface TokenVisitListener extends Pick<SequencerListener, 'callTokenAlongRing' | 'framesSent'> {
   /** Recovery is complete: the ring becomes operational, before the token is passed on. */
   install(): void;
+  /** Another member has installed the forming ring too early: see `Recovery.hasSkippedMessage`. */
+  installedTooEarly(): void;
   /** This node has failed to receive and leaves the ring. */
   failedToReceive(order: RingOrder): void;
   /** The ring's next token has arrived. */
@@ -168,7 +170,11 @@ export class TokenVisit {
     checkOrder(ring, order, token);
     this.myTokenSeq = token.tokenSeq;
     token.tokenSeq = next(token.tokenSeq);
-    if (ring.phase === 'recovery' && this.recovery.visit(token)) this.listener.install();
+    if (ring.phase === 'recovery') {
+      const isComplete = this.recovery.visit(token);
+      if (this.recovery.hasSkippedMessage) return this.listener.installedTooEarly();
+      if (isComplete) this.listener.install();
+    }
     if (ring.stopped) return;
     if (hasSequencer) this.sequencer.endVisit(this.sent, now);
     this.pass(ring.isOnDemand ? this.demand.finishVisit(order, this.sent, now) === 'forward' : passOn);

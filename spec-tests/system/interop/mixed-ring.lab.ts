@@ -121,3 +121,24 @@ for (const { mixes, carrier } of TRANSPORTS) {
     });
   });
 }
+
+describe('a ring with a Corosync 3.1.7 node whose recovery has failed', function () {
+  this.timeout(120_000);
+  needsLab(this);
+
+  let lab: Lab;
+  afterEach(() => lab?.close());
+
+  it('synchronizes, although that node installs the next ring too early', async () => {
+    lab = new Lab({ nodes: 2, transport: 'udpu', token: 1000 });
+    const [corosync, chorale] = [lab.daemon(1, 'corosync').start(), lab.daemon(2, 'chorale')];
+    await corosync.on([1]);
+    // Node 2 installs the ring at its fourth visit, and then passes on the token (type 0) with the token_seq 7.
+    lab.firewall(1, 'iifname != "lo" udp dport 5405 @th,88,8 0 @th,200,32 0x07000000 drop');
+    const { output, name } = chorale.start();
+    await output.find(/A new membership \(1\./, 0, name);
+    await output.find(/A new membership \(1\./, output.count, name);
+    lab.heal();
+    await lab.oneRing(20_000);
+  });
+});

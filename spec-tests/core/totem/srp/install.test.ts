@@ -125,6 +125,21 @@ describe('totem srp: entering OPERATIONAL, as the layer above sees it', () => {
     ]);
   });
 
+  // Corosync keeps its count of rotations from a failed recovery.
+  for (const visits of [0, 1])
+    it(`a ring is abandoned if a member has installed it ${3 - visits} rotations early, because its message would be lost`, () => {
+      const bench = operational();
+      bench.gather([1, 2, 3]);
+      bench.commit();
+      bench.recover();
+      bench.firstVisit();
+      for (let i = 0; i < visits; i++) bench.visit({ aru: 0, aruAddr: 0 });
+      bench.receive(frameOf.mcast(1, bench.ringId, 1, 'service list'));
+      for (let i = 0; i < 5 && bench.ring.phase === 'recovery'; i++) bench.visit({ seq: 1, aru: 1, aruAddr: 0 });
+      const isDelivered = bench.takeEvents().includes('deliver 1 service list');
+      expect(isDelivered ? 'operational' : 'gather').to.equal(bench.ring.phase);
+    });
+
   it('the lists start over with the members, and what comes next comes from this ring', () => {
     const bench = operational();
     bench.form([2, 3]);
