@@ -172,7 +172,10 @@ export class TokenVisit {
     token.tokenSeq = next(token.tokenSeq);
     if (ring.phase === 'recovery') {
       const isComplete = this.recovery.visit(token);
-      if (this.recovery.hasSkippedMessage) return this.listener.installedTooEarly();
+      if (this.recovery.hasSkippedMessage) {
+        ring.transport.flush();
+        return this.listener.installedTooEarly();
+      }
       if (isComplete) this.listener.install();
     }
     if (ring.stopped) return;
