@@ -21,7 +21,7 @@ export type { Overlap, QuorumBasis } from '../base/quorum-overlap.js';
 export { withoutPasswords } from '../base/passwords.js';
 export type { RecoveryPlan } from '../base/recovery-plan.js';
 export { sortedJson } from '../base/sorted-json.js';
-export { hashOfText } from '../base/text-hash.js';
+export { hashOfText, hashPairOf } from '../base/text-hash.js';
 export { oneStep } from '../base/turns.js';
 export type { LiveVoting, Voting, VotingDevice } from '../base/voting.js';
 export { withCallerStack } from '../client/ais/library.js';

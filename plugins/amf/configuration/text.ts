@@ -1,3 +1,4 @@
+import { hashPairOf } from 'chorale/sdk/internal';
 import { ownLines } from './sections.js';
 
 const AMF_CONF = /^[^\S\r\n]*safAmfCluster\s*=/m;
@@ -20,13 +21,7 @@ export function withoutOtherSections(text: string): string {
 
 /** Two independent 32-bit hashes. They tell an edited file from the same one, and need not withstand an attacker. */
 export function digestOf(whole: string): string {
-  const text = whole.trim();
-  let [first, second] = [0x811c9dc5, text.length];
-  for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at);
-    first = Math.imul(first ^ code, 0x01000193);
-    second = Math.imul(second ^ code, 0x5bd1e995);
-    second ^= second >>> 15;
-  }
-  return [first, second].map((hash) => (hash >>> 0).toString(16).padStart(8, '0')).join('');
+  return hashPairOf(whole.trim())
+    .map((hash) => hash.toString(16).padStart(8, '0'))
+    .join('');
 }
