@@ -10,7 +10,7 @@ const MAX_RECENT = 64;
 export class RecentClients {
   /** For each client, the number of empty polls since its last request. */
   private readonly emptyPolls = new Map<Connection, number>();
-  /** Those of them that can flood. */
+  /** The recent clients that can send multicasts without waiting for replies. */
   private readonly senders = new Set<Connection>();
   private readonly pauses: FloodPauses | undefined;
 

@@ -251,7 +251,7 @@ export class Recovery {
 
   private isOldMessage(outer: number, inner: number, bytes: number): boolean {
     const { view, order } = this.ring;
-    if (view.getUint8(outer + 4) !== Encapsulation.RECOVERY) return false;
+    if (!isEncapsulated(view, outer)) return false;
     const littleEndian = byteOrderOf(view, inner, bytes);
     if (littleEndian === undefined || bytes < MCAST_HEADER_BYTES || frameTypeOf(view, inner) !== FrameType.MCAST) {
       this.ring.statistics.malformed++;
