@@ -259,11 +259,13 @@ void IpcPoller::SendWakeupBytes(IpcSocket* socket, uint32_t more) {
 void IpcPoller::RingOne(int32_t number, int32_t quiet, int32_t loud) {
   IpcSocket* socket = Find(number);
   if (socket == nullptr) return;
+  if (loud > 0) {
+    // Post the semaphore first, so that the reader of the byte finds the message.
+    if (socket->loud) socket->loud.Post(static_cast<uint32_t>(loud));
+    SendWakeupBytes(socket, static_cast<uint32_t>(loud));
+  }
+  // Responses come last: as with libqb, a client that has its response can dispatch the events that were sent before it.
   if (quiet > 0 && socket->quiet) socket->quiet.Post(static_cast<uint32_t>(quiet));
-  if (loud <= 0) return;
-  // Post the semaphore first, so that the reader of the byte finds the message.
-  if (socket->loud) socket->loud.Post(static_cast<uint32_t>(loud));
-  SendWakeupBytes(socket, static_cast<uint32_t>(loud));
 }
 
 void IpcPoller::Ring(uint32_t count) {

@@ -167,6 +167,13 @@ describe('libconfdb and libevs', function () {
     ]);
   });
 
+  it('libconfdb can dispatch the event of a change as soon as the call has returned', async () => {
+    const lines = await linesOf('dispatch');
+    const late = lines.filter((line, at) => line === 'dispatched' && !lines[at - 1]?.includes('busy/key='));
+    expect(lines).to.have.length(10_000);
+    expect(late.length, 'late events').to.equal(0);
+  });
+
   it('libconfdb notices the end of the daemon, whose recording replays without the passwords of the file', async () => {
     const program = execute(file('confdb'), ['dump', 'outlive']);
     let output = '';

@@ -144,6 +144,17 @@ static void track(void) {
     OK(confdb_dispatch(db, CONFDB_DISPATCH_ALL));
 }
 
+/* As with Corosync, a call returns only after the daemon has signalled the events that it sent before the response. */
+static void change_and_dispatch(void) {
+    OK(confdb_object_create(db, ROOT, NAME("busy"), &tracked));
+    OK(confdb_track_changes(db, tracked, CONFDB_TRACK_DEPTH_ONE));
+    for (int i = 0; i < 5000; i++) {
+        OK(confdb_key_create(db, tracked, NAME("key"), i % 2 ? "1" : "2", 1));
+        OK(confdb_dispatch(db, CONFDB_DISPATCH_ALL));
+        puts("dispatched");
+    }
+}
+
 static void outlive_daemon(void) {
     puts("waiting");
     fflush(stdout);
@@ -163,6 +174,7 @@ int main(int count, char **words) {
         else if (strcmp(words[i], "objects") == 0) change_objects();
         else if (strcmp(words[i], "settings") == 0) change_settings();
         else if (strcmp(words[i], "track") == 0) track();
+        else if (strcmp(words[i], "dispatch") == 0) change_and_dispatch();
         else if (strcmp(words[i], "outlive") == 0) outlive_daemon();
         else print_keys(find(ROOT, words[i]), "");
     }
