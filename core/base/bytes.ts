@@ -65,15 +65,23 @@ export function typeName(value: unknown): string {
 
 /** The parts as one array, copied. */
 export function concat(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  let length = 0;
-  for (const part of parts) length += part.length;
-  const whole = new Uint8Array(length);
-  let at = 0;
+  return fillWith(new Uint8Array(lengthOf(parts)), parts);
+}
+
+/** Copies the parts into `whole`, one after the other from `at` on. */
+export function fillWith<Whole extends Uint8Array>(whole: Whole, parts: readonly Uint8Array[], at = 0): Whole {
   for (const part of parts) {
     whole.set(part, at);
     at += part.length;
   }
   return whole;
+}
+
+/** The length of the parts together, after a header of `head` bytes. */
+export function lengthOf(parts: readonly Uint8Array[], head = 0): number {
+  let length = head;
+  for (const part of parts) length += part.length;
+  return length;
 }
 
 /** Whether `expected` equals the `length` bytes at `start` of `bytes`. */

@@ -1,3 +1,5 @@
+import { fillWith, lengthOf } from './bytes.js';
+
 /** Longer copies get their own buffer. */
 const MAX_SHARED_BYTES = 2048;
 const BLOCK_BYTES = 16 * 1024;
@@ -26,11 +28,7 @@ export class Slab {
 
   /** The parts as one array, copied. */
   concat(parts: readonly Uint8Array[]): Uint8Array {
-    let length = 0;
-    for (let i = 0; i < parts.length; i++) length += parts[i]!.length;
-    const whole = this.allocate(length);
-    for (let i = 0, at = 0; i < parts.length; at += parts[i++]!.length) whole.set(parts[i]!, at);
-    return whole;
+    return fillWith(this.allocate(lengthOf(parts)), parts);
   }
 
   /** `length` zero bytes. */

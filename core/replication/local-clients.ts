@@ -1,4 +1,4 @@
-import { concat } from '../base/bytes.js';
+import { concat, lengthOf } from '../base/bytes.js';
 import { CsError, messageOf } from '../base/errors.js';
 import type { Client } from '../host/contract/client-handling.js';
 import { SaError, SaErrorCode, type SaErrorName } from '../client/protocol/ais/error.js';
@@ -6,7 +6,6 @@ import {
   EventWriter,
   MAX_REPLY_BYTES,
   REPLY_PART,
-  lengthOf,
   partsOf,
   type Codec,
   type Notice,

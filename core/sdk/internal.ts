@@ -2,6 +2,7 @@
  * The code that the bundled plugins share with the core: `import ... from 'chorale/sdk/internal'`. Any release may change it.
  */
 export { OVERHEAD_BYTES } from '../base/ais-limits.js';
+export { fillWith, lengthOf } from '../base/bytes.js';
 export { printedConditions } from '../base/conditions.js';
 export { listsService } from '../base/configuration.js';
 export { BELOW_WRAP, counterStart, nextNumber } from '../base/counters.js';

@@ -1,10 +1,11 @@
-import { counterStart, nextNumber } from 'chorale/sdk/internal';
+import { counterStart, fillWith, lengthOf, nextNumber } from 'chorale/sdk/internal';
 import {
   AisHandle,
   AisLibrary,
   B_01_01,
   HandleType,
   SaError,
+  concat,
   daemonBindings,
   invalid,
   nameBytes,
@@ -18,7 +19,6 @@ import {
 } from 'chorale/sdk/library';
 import { checkAttributes, type CreationAttributes } from './attributes.js';
 import { CkptCheckpoint } from './ckpt-checkpoint.js';
-import { lengthOf } from './copy.js';
 import type { CkptSectionIteration } from './section-iteration.js';
 import type { OpenReply, OpenRequest } from './messages.proto.js';
 import {
@@ -163,7 +163,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
     const confirming = this.#unconfirmed && OVERWRITING.has(operation.id) ? this.#confirmLocks() : undefined;
     if (confirming !== undefined) {
       // The program may change its buffers as soon as the call has returned its promise.
-      const copy = structuredClone(request);
+      const copy = operation.request.decode(operation.request.encode(request));
       return confirming.then(() => this.request(operation, copy, bytes, options));
     }
     return bytes <= LONG_REQUEST_BYTES
@@ -269,17 +269,9 @@ function joinedInSpare(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const length = lengthOf(parts);
   const kept = spare?.deref();
   spare = undefined;
-  const whole = new Uint8Array(
-    kept !== undefined && kept.byteLength >= length ? kept : new ArrayBuffer(length),
-    0,
-    length,
-  );
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
+  return kept === undefined || kept.byteLength < length
+    ? concat(parts)
+    : fillWith(new Uint8Array(kept, 0, length), parts);
 }
 
 function checkedName(name: SaName): Uint8Array {

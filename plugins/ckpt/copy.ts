@@ -1,4 +1,5 @@
 import type { Steps } from 'chorale/sdk/engine';
+import { lengthOf } from 'chorale/sdk/internal';
 
 /** The bytes in one step. */
 const PIECE_BYTES = 256 * 1024;
@@ -20,8 +21,4 @@ export function* concatInSteps(parts: readonly Uint8Array[]): Steps<Uint8Array> 
     at += part.length;
   }
   return whole;
-}
-
-export function lengthOf(parts: readonly Uint8Array[]): number {
-  return parts.reduce((sum, { length }) => sum + length, 0);
 }

@@ -1,7 +1,7 @@
-import { BELOW_WRAP, nextNumber, OVERHEAD_BYTES, type ServiceCapacity } from 'chorale/sdk/internal';
+import { BELOW_WRAP, lengthOf, nextNumber, OVERHEAD_BYTES, type ServiceCapacity } from 'chorale/sdk/internal';
 import { SaError } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
-import { concatInSteps, lengthOf } from './copy.js';
+import { concatInSteps } from './copy.js';
 import { Iteration } from './iteration.js';
 import { PART_BYTES } from './protocol.js';
 

@@ -1,4 +1,4 @@
-import { allocate, concat, u32At } from '../../base/bytes.js';
+import { allocate, concat, lengthOf, u32At } from '../../base/bytes.js';
 import { CAN_BATCH_AT } from './batches.js';
 import { CsErrorCode } from '../../base/errors.js';
 import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, RESPONSE_HEADER_BYTES } from './client-message.js';
@@ -237,12 +237,6 @@ export class EventWriter {
     data.setInt32(16, CsErrorCode.OK, true);
     return [bytes, ...parts];
   }
-}
-
-export function lengthOf(parts: readonly Uint8Array[], head = 0): number {
-  let length = head;
-  for (const part of parts) length += part.length;
-  return length;
 }
 
 /** A message from an engine: a completion or a notice. */

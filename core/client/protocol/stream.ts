@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import { setU32, u32At } from '../../base/bytes.js';
+import { fillWith, lengthOf, setU32, u32At } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from './client-message.js';
 import { DEFAULT_RUN_DIRECTORY } from './libqb/names.js';
@@ -52,16 +52,11 @@ export interface Frame {
 }
 
 export function encodeFrame(kind: number, parts: readonly Uint8Array[]): Uint8Array {
-  const length = parts.reduce((sum, part) => sum + part.length, 0);
+  const length = lengthOf(parts);
   const frame = Buffer.allocUnsafe(FRAME_HEADER_BYTES + length);
   frame[0] = kind;
   setU32(frame, 1, length);
-  let at = FRAME_HEADER_BYTES;
-  for (const part of parts) {
-    frame.set(part, at);
-    at += part.length;
-  }
-  return frame;
+  return fillWith(frame, parts, FRAME_HEADER_BYTES);
 }
 
 const NOTHING = new Uint8Array(0);

@@ -31,7 +31,7 @@ const BUSY_RETRY_MS = 20;
 /** A node gives these without running the handler, so they say nothing about an earlier attempt. */
 const NODE_REFUSALS = ['SA_AIS_ERR_NOT_SUPPORTED', 'SA_AIS_ERR_NO_SPACE'];
 const MAX_REQUEST_BYTES = MAX_CLIENT_MESSAGE_BYTES - REQUEST_HEAD_BYTES;
-const Encoded: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes };
+export const Encoded: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes };
 
 /**
  * The calls of a generated client. The invariant: a request is sent again only if no earlier attempt can have taken effect, or if its
@@ -158,7 +158,7 @@ function failure({ operation, isUnderWay, wasLost }: Call, code: string, cause: 
     : new ClusterError(code, `${operation.name} had no effect: ${cause}`);
 }
 
-function encoded<Q>({ name, request }: Callable<Q, unknown>, message: Q): Uint8Array {
+export function encoded<Q>({ name, request }: Callable<Q, unknown>, message: Q): Uint8Array {
   let bytes: Uint8Array;
   try {
     bytes = request.encode(message);

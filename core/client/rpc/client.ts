@@ -7,7 +7,7 @@ import { EventStream } from '../event-stream.js';
 import type { SaError } from '../protocol/ais/error.js';
 import { ClusterError } from '../protocol/cluster-error.js';
 import type { Rpc, StreamRpc } from '../protocol/rpc.js';
-import { Calls, type CallLimits } from './calls.js';
+import { Calls, Encoded, encoded, type CallLimits } from './calls.js';
 import type { RpcConnection } from './connection.js';
 import { Link, causeOf, isOutage } from './link.js';
 
@@ -118,6 +118,8 @@ export abstract class RpcClient implements Disposable {
     // An event does not say for which request it is.
     if (this.#subscriptions.has(rpc.id))
       throw new ClusterError('INVALID_ARGUMENT', `this client has a stream of ${rpc.name}: end it, or connect another`);
+    // The program may change the request, which each new connection gets again.
+    const body = encoded(rpc, request);
     const accepted: PromiseWithResolvers<void> = Promise.withResolvers();
     let attempt = new AbortController();
     let isAccepted = false;
@@ -147,7 +149,7 @@ export abstract class RpcClient implements Disposable {
       const { signal } = (attempt = new AbortController());
       const timeoutMs = isAccepted ? Infinity : Math.max(0, Math.ceil(deadline - clock.now()));
       // The effect of the request ends with its connection, so a repetition does no harm.
-      this.#calls.add({ ...rpc, isIdempotent: true }, copy, { timeoutMs, signal }).then(
+      this.#calls.add({ ...rpc, request: Encoded, isIdempotent: true }, body, { timeoutMs, signal }).then(
         () => {
           isAccepted = true;
           accepted.resolve();
@@ -155,7 +157,6 @@ export abstract class RpcClient implements Disposable {
         (error: Error) => signal.aborted || fail(error),
       );
     };
-    const copy = structuredClone(request);
     const begin = (connection: RpcConnection | undefined): void => {
       connection?.listen(rpc, (event) => stream.push(event));
       ask();

@@ -1,3 +1,4 @@
+import { lengthOf } from '../../base/bytes.js';
 import { FAR_BEHIND_BYTES, ReaderState } from '../../base/reader-state.js';
 import { CsErrorCode } from '../../base/errors.js';
 import {
@@ -5,7 +6,6 @@ import {
   REQUEST_HEADER_BYTES,
   responseMessage,
 } from '../../client/protocol/client-message.js';
-import { lengthOf } from '../../client/protocol/operations.js';
 import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from '../../host/contract/client-transport.js';
 import { OrderedRequests, type MulticastOrder, type Multicaster } from '../../host/clients/multicast-order.js';
 import { ClientBacklog, type BacklogPool } from '../../host/queues/client-backlog.js';

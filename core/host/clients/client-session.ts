@@ -1,4 +1,4 @@
-import { toByteParts } from '../../base/bytes.js';
+import { lengthOf, toByteParts } from '../../base/bytes.js';
 import { CsError, CsErrorCode, messageOf } from '../../base/errors.js';
 import { grantFor, type Grant } from '../../base/grant.js';
 import { rethrowViolation } from '../../base/invariant.js';
@@ -12,7 +12,6 @@ import {
   type RequestMerging,
   type SharedEvent,
 } from '../../client/protocol/list.js';
-import { lengthOf } from '../../client/protocol/operations.js';
 import { Requests, SERVICE_BY_NAME } from '../../client/protocol/sessions.js';
 import type { ClientHub } from './client-hub.js';
 import { RequestFailure, type ClientService } from './client-service.js';

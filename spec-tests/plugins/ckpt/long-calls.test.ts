@@ -105,10 +105,15 @@ describe('CKPT calls that exceed one message', function () {
     let answer: boolean | Promise<boolean> = Promise.resolve().then(() => (answer = true));
     library.lockHolders.add({ confirm: () => answer });
     const buffer = bytes('kept');
-    const written = checkpoint.sectionOverwrite('s', buffer);
-    buffer.fill(0);
+    const shared = new Uint8Array(new SharedArrayBuffer(4));
+    shared.set(buffer);
+    const written = Promise.all([
+      checkpoint.sectionOverwrite('s', buffer),
+      checkpoint.write([{ sectionId: 's', dataBuffer: shared, dataOffset: 4 }]),
+    ]);
+    for (const reused of [buffer, shared]) reused.fill(0);
     await all.settled(written);
-    expect(await all.read(checkpoint, 's')).to.equal('kept');
+    expect(await all.read(checkpoint, 's')).to.equal('keptkept');
   });
 
   it('sends no message that exceeds a datagram under the usual net.core.wmem_max', async () => {

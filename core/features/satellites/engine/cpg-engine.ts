@@ -1,4 +1,4 @@
-import { setU32, u32At } from '../../../base/bytes.js';
+import { lengthOf, setU32, u32At } from '../../../base/bytes.js';
 import type { Clock } from '../../../base/clock.js';
 import { CsError, CsErrorCode } from '../../../base/errors.js';
 import type { Logger } from '../../../base/logger.js';
@@ -7,7 +7,6 @@ import { Guarantee } from '../../../base/ring.js';
 import type { Client } from '../../../host/contract/client-handling.js';
 import type { ServiceRing } from '../../../host/contract/service-ring.js';
 import { Reason, ResponseId, RingFn, multicastHead, processBody } from '../../../services/cpg/protocol.js';
-import { lengthOf } from '../../../client/protocol/operations.js';
 import { REQUEST_HEADER } from '../../../client/protocol/packet.js';
 import { EntryType, Question, type Entry } from '../link/entries.js';
 import {

@@ -1,11 +1,10 @@
-import { concat, u32Bytes } from '../../../base/bytes.js';
+import { concat, lengthOf, u32Bytes } from '../../../base/bytes.js';
 import { CsError, CsErrorCode } from '../../../base/errors.js';
 import { parseGrant } from '../../../base/grant.js';
 import { MessageView } from '../../../base/message-view.js';
 import type { ClientChannel, ClientGate, ClientPort } from '../../../host/contract/client-transport.js';
 import type { ServiceEngine } from '../../../host/contract/service-engine.js';
 import { MAX_CLIENT_MESSAGE_BYTES, responseMessage } from '../../../client/protocol/client-message.js';
-import { lengthOf } from '../../../client/protocol/operations.js';
 import { DEFINITION } from '../../../client/protocol/sessions.js';
 import { TunnelOp, weightOf, type TunnelEntry } from '../link/tunnel-entries.js';
 import type { LinkName } from '../server/messages.js';

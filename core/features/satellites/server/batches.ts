@@ -1,4 +1,4 @@
-import { lengthOf } from '../../../client/protocol/operations.js';
+import { lengthOf } from '../../../base/bytes.js';
 import type { Feed, EncryptedFrames } from './feed.js';
 import type { OrderReader, Reading } from './order-reader.js';
 import type { SatelliteLink } from './satellite-link.js';

@@ -94,6 +94,12 @@ describe('a generated client', () => {
     expect(await next()).to.equal(undefined);
   });
 
+  it("reads a stream's request as it reads that of a call, also from an object's prototype", async () => {
+    await cluster.settled(client.add(a));
+    const events = await cluster.settled(client.watch(Object.create(a) as typeof a));
+    expect((await cluster.settled(events.next())).value).to.deep.equal({ ...a, count: 1 });
+  });
+
   it('answers calls while a stream is not read, and loses none of its events', async () => {
     const events = await cluster.settled(client.watch(a));
     for (let count = 0; count < 100; count++) await cluster.settled(client.add(a));
