@@ -25,6 +25,8 @@ export type { DiskHealth, Position };
 
 const MIB = 1024 * 1024;
 const SNAPSHOT_RETRY_MS = 2000;
+/** The mean size from which the replay of entries costs little more than reading them. */
+const LONG_ENTRY_BYTES = 4096;
 const NOTHING = new Uint8Array(0);
 
 export const DEFAULT_LOG_LIMITS = {
@@ -276,10 +278,21 @@ export class DurableLog {
     // A snapshot that does not fit would fill the disk. It is tried in the end, because the sizes are estimates.
     if (stateBytes > this.freeBytes && this.health.state === 'ok') return logBytes >= 4 * dueBytes;
     const isDue =
-      logBytes >= dueBytes || logBytes + Math.max(0, this.savedStateBytes - stateBytes) >= space.compactionBytes;
+      logBytes >= Math.max(dueBytes, this.longEntriesDueBytes) ||
+      logBytes + Math.max(0, this.savedStateBytes - stateBytes) >= space.compactionBytes;
     if (isDue && this.health.state === 'ok' && space.postponesSnapshot?.() === true) return false;
     // A third snapshot may not fit.
     return isDue && !(space.quota < Infinity && this.writer.isCompacting);
+  }
+
+  /**
+   * Long entries replay quickly, while their snapshots would take most of the disk's bandwidth. So they may reach twice the size of a
+   * small snapshot, but only if the free space is measured, because `compactionBytes` then bounds them too.
+   */
+  private get longEntriesDueBytes(): number {
+    const areLong = this.logBytes >= LONG_ENTRY_BYTES * (this.lastIndex - this.snapshot.index);
+    if (!areLong || this.space.capacity === Infinity) return 0;
+    return Math.min(2 * this.snapshot.size, 4 * this.limits.snapshotAfterBytes);
   }
 
   /** The room in the next snapshot for records that the state can do without. */

@@ -66,6 +66,7 @@ export function* bodiesOf(records: Iterable<Uint8Array>, nextBytes = () => BLOCK
     if (end > buffer.length) {
       const grown = new Uint8Array(2 * end);
       grown.set(buffer.subarray(0, length));
+      buffer.buffer.transfer(0);
       buffer = grown;
       view = viewOf(grown);
     }
@@ -78,6 +79,8 @@ export function* bodiesOf(records: Iterable<Uint8Array>, nextBytes = () => BLOCK
     limit = nextBytes();
   }
   yield buffer.subarray(0, length);
+  // The buffer has lived so long that only a full garbage collection would free it.
+  buffer.buffer.transfer(0);
 }
 
 /** The inverse of `bodiesOf` for one body; undefined if it is malformed. */

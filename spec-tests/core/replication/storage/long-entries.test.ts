@@ -64,6 +64,27 @@ describe('a log with long entries', function () {
     expect([bench.open(true).state, bench.entries.length, isIntact(bench)]).to.deep.equal(['intact', 20, true]);
   });
 
+  /** The size of the entries at which a snapshot is due after one of `snapshotKib`, in KiB. */
+  function dueAfter(snapshotKib: number, entryKib: number, capacityKib?: number): number {
+    const bench = new LogBench({ snapshotAfterBytes: 256 * 1024 });
+    bench.open();
+    if (capacityKib !== undefined) bench.log.space.capacity = 1024 * capacityKib;
+    bench.store('first');
+    bench.wait((done) => bench.log.saveSnapshot(1, [new Uint8Array(1024 * snapshotKib)], () => done()));
+    const entry = new Uint8Array(1024 * entryKib);
+    while (!bench.log.wantsSnapshot) bench.log.commit(bench.log.append(1, entry));
+    return entryKib * (bench.log.lastIndex - 1);
+  }
+
+  it('waits for twice a small snapshot, unless its entries are short or its space is unknown or scarce', () => {
+    const ample = 1_000_000;
+    expect(dueAfter(400, 8, ample)).to.be.closeTo(800, 16);
+    expect(dueAfter(1000, 8, ample)).to.be.closeTo(1024, 16);
+    expect(dueAfter(3000, 8, ample)).to.be.closeTo(1500, 16);
+    for (const due of [dueAfter(400, 1, ample), dueAfter(400, 8)]) expect(due).to.be.closeTo(256, 16);
+    expect(dueAfter(400, 8, 4000)).to.be.at.most(400);
+  });
+
   it('writes short blocks of a snapshot while it is in use, but faster than it grows', () => {
     let appended = 0;
     const next = blocksBeside(() => appended);
