@@ -49,8 +49,16 @@ function encode(value: unknown, what: string, takesDates: boolean): Uint8Array {
 export function decodeValue(encoded: Uint8Array): Value {
   const body = encoded.subarray(1);
   if (encoded[0] === ValueTag.BYTES) return new Uint8Array(body);
-  const text = decoder.decode(body);
+  const text = textOf(body);
   return encoded[0] === ValueTag.STRING ? text : (JSON.parse(text) as JsonValue);
+}
+
+/** Node.js keeps a text of more than a million bytes outside the heap, where only a full garbage collection frees it. */
+function textOf(bytes: Uint8Array): string {
+  let split = 1_000_000;
+  if (bytes.length <= split) return decoder.decode(bytes);
+  while ((bytes[split]! & 0xc0) === 0x80) split++;
+  return decoder.decode(bytes.subarray(0, split)) + decoder.decode(bytes.subarray(split));
 }
 
 function encodeText(tag: number, text: string, what: string): Uint8Array {

@@ -1,3 +1,4 @@
+import { getHeapStatistics } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { connect, type ClusterError } from 'chorale';
 import { expect } from 'chai';
@@ -14,6 +15,18 @@ describe('values', () => {
       fc.property(fc.json(), (text) => JSON.stringify(again(JSON.parse(text))) === JSON.stringify(JSON.parse(text))),
     );
     expect(again({ a: undefined, b: runInNewContext('({ c: [1] })') as unknown })).to.deep.equal({ b: { c: [1] } });
+  });
+
+  it('of a million bytes keep every character, and stay in the heap', () => {
+    for (const before of [999_996, 999_997, 999_998, 999_999, 1_000_000])
+      for (const tail of ['😀é', '\ufeff世']) {
+        const text = 'x'.repeat(before) + tail;
+        expect(again(text) === text, `${before}`).to.equal(true);
+      }
+    const encoded = encodeValue('x'.repeat(1024 * 1024));
+    const external = getHeapStatistics().external_memory;
+    const text = decodeValue(encoded) as string;
+    expect(getHeapStatistics().external_memory - external).to.be.below(text.length / 2);
   });
 
   it('of any binary type come back as a Uint8Array', () => {
