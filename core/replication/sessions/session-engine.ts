@@ -53,7 +53,7 @@ interface Delegate {
   /** A member that lacks the service is about to load it, so calls wait for that. */
   readonly isDeployed: boolean;
   /** Returns false if the batch has to wait. */
-  takeChanges(end: ClientEnd, batch: Uint8Array, attachment: number): boolean;
+  takeChanges(end: ClientEnd, encoded: Uint8Array, batch: ChangeBatch): boolean;
 }
 
 interface Forwarded {
@@ -381,7 +381,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
         if (!this[DURABLE]!.hasMulticast(after)) return false;
         const { delegate } = this[SESSIONS];
         if (batch !== undefined && delegate !== undefined) {
-          if (!delegate.takeChanges(end, request as Uint8Array, batch.attachment)) return false;
+          if (!delegate.takeChanges(end, request as Uint8Array, batch)) return false;
         } else {
           const admitted = batch === undefined ? request : this.#admission.admit(request as Uint8Array, batch, end);
           if (!this.askFor(operation, admitted, owner, FORWARDED)) return false;

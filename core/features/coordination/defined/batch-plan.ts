@@ -75,6 +75,9 @@ export class BatchPlan {
       calls.length = this.progress.next - batch.first;
       results.length = this.progress.next - before.next;
     }
+    // The call that ends a change discards its fragments, so only those of an unfinished one have to be logged.
+    for (let at = calls.lastIndexOf(SKIP); at >= 0; at--)
+      if (calls[at]!.operation === SessionChange.FRAGMENT) calls[at] = SKIP;
     const left = { ...batch, first: batch.first + calls.length, calls: batch.calls.slice(calls.length) };
     const rest = left.calls.length > 0 ? { ...this.submission, batch: ChangeBatch.encode(left) } : undefined;
     return { batch: ChangeBatch.encode({ ...batch, calls }), results, rest };

@@ -20,6 +20,7 @@ import { FOOTPRINT } from '../../../replication/sessions/footprint.js';
 import type { Part, PartHost } from '../../../replication/sessions/part.js';
 import { SESSIONS, SessionEngine } from '../../../replication/sessions/session-engine.js';
 import type { SessionEntry } from '../../../replication/sessions/table.js';
+import type { ChangeBatch } from '../../../client/protocol/sessions.proto.js';
 import { AgreedBudget } from '../budget/agreed-budget.js';
 import type { Usage } from '../budget/budget.js';
 import { DefinedOperations, NO_BYTES } from '../protocol/defined.js';
@@ -32,6 +33,7 @@ import { EffectRuns } from './effects/runs.js';
 import { environmentOf } from './environment.js';
 import { Executor } from './executor.js';
 import { HandlerLog, type HandlerLine } from './handler-log.js';
+import { HeldFragments } from './held-fragments.js';
 import { Incidents } from './incidents.js';
 import { Interpreter, type InterpreterHost } from './interpreter.js';
 import type { LocalCode } from './local-code.js';
@@ -88,6 +90,7 @@ export class DefinedEngine extends SessionEngine {
   readonly applier: Applier = new Applier(this.host, this);
   readonly reads: Reads = new Reads(this.host, this);
   private readonly submissions: Submissions = new Submissions(this, this.clock);
+  private readonly fragments = new HeldFragments();
   private readonly inlineLog = new HandlerLog(
     () => this.clock.now(),
     (line) => this.writeLine(line),
@@ -297,17 +300,24 @@ export class DefinedEngine extends SessionEngine {
     );
   }
 
-  takeChanges(end: ClientEnd, batch: Uint8Array, attachment: number): boolean {
+  takeChanges(end: ClientEnd, encoded: Uint8Array, batch: ChangeBatch): boolean {
     const { submissions } = this;
+    const { attachment } = batch;
     if (submissions.isFull) return false;
     if (this.sessionOf(end.owner)?.attachment !== attachment) end.notify(Notices.detached, { attachment });
     else if (this.candidates.length > 0) {
-      const tag = submissions.add(end, batch.length);
-      const submission = { executor: submissions.executor!, owner: end.owner, tag, batch, ...uidOf(end) };
-      if (this.isInCharge) this.executor.take(submission);
-      else this[DURABLE]!.addressTo(submissions.addresseeOf(tag), () => this.command(SUBMIT, submission));
+      submissions.chooseExecutor();
+      for (const one of this.fragments.pass(end, encoded, batch, this.isInCharge)) this.submit(end, one);
     }
     return true;
+  }
+
+  private submit(end: ClientEnd, batch: Uint8Array): void {
+    const { submissions } = this;
+    const tag = submissions.add(end, batch.length);
+    const submission = { executor: submissions.executor!, owner: end.owner, tag, batch, ...uidOf(end) };
+    if (this.isInCharge) this.executor.take(submission);
+    else this[DURABLE]!.addressTo(submissions.addresseeOf(tag), () => this.command(SUBMIT, submission));
   }
 
   proceed(): void {

@@ -52,9 +52,13 @@ export class Submissions {
     return this.bytes >= MAX_BYTES;
   }
 
+  /** Call it before a client's batch is added. */
+  chooseExecutor(): void {
+    this.choice.optimize(this.open.size > 0);
+  }
+
   /** Returns the tag. */
   add(end: ClientEnd, bytes: number): number {
-    this.choice.optimize(this.open.size > 0);
     if (this.open.size === 0) this.detector.stop();
     this.detector.start();
     this.bytes += bytes;
