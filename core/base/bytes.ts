@@ -63,6 +63,12 @@ export function typeName(value: unknown): string {
   return typeof value === 'object' ? Object.prototype.toString.call(value).slice(8, -1) : typeof value;
 }
 
+/** A buffer of its own whose contents are arbitrary. The caller must pass on only the bytes that it has written. */
+export function uninitialized(length: number): Uint8Array<ArrayBuffer> {
+  // eslint-disable-next-line no-restricted-globals -- no result depends on the contents
+  return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length);
+}
+
 /** The parts as one array, copied. */
 export function concat(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   return fillWith(new Uint8Array(lengthOf(parts)), parts);

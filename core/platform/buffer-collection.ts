@@ -5,12 +5,16 @@
 import { PerformanceObserver, constants } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { isMainThread } from 'node:worker_threads';
+import { uninitialized } from '../base/bytes.js';
 import { optionalNative } from './native.js';
 
 const MIB = 1024 * 1024;
 /** V8 leaves at least 8 MiB between two full collections, and frees a minor collection's buffers only during the next interval. */
 const MIN_GROWTH_BYTES = 3 * MIB;
 const MAX_GROWTH_BYTES = 16 * MIB;
+/** A snapshot keeps up to 32 MiB of the map's history alive. Beyond this growth, V8 collects whatever the room is. */
+const BUFFER_ROOM_BYTES = 64 * MIB;
 /** A daemon's thread looks at its heap after buffers of this size. */
 const WATCH_BYTES = MIB;
 /** A program does so after messages of this size, which have several copies. */
@@ -22,6 +26,7 @@ type Collect = (options: { type: 'minor' }) => void;
 
 let collect: Collect | undefined;
 let isMarking = false;
+let isRoomWide = false;
 let uncheckedBytes = 0;
 let leastBytes = Infinity;
 
@@ -30,7 +35,21 @@ export function collectBuffersEarly(): void {
   const native = optionalNative();
   // A buffer that survives two minor collections needs a full one, so they are as rare as the room allows. See `setV8Flags`.
   const growthOf = (heapBytes: number): number => Math.min(Math.max(heapBytes / 3, MIN_GROWTH_BYTES), MAX_GROWTH_BYTES);
-  if (native !== undefined) new native.BufferWatch(WATCH_BYTES, () => collectIfGrown(growthOf));
+  const collected = isMainThread ? widenRoom : undefined;
+  if (native !== undefined) new native.BufferWatch(WATCH_BYTES, () => collectIfGrown(growthOf, collected));
+}
+
+/**
+ * `setV8Flags` lets the heap double between two full collections. While long messages flow, buffers get their own room on top of that.
+ * V8 reads the flag at the end of the next full collection, after which `watchMarking` resets it.
+ */
+function widenRoom(heapBytes: number): void {
+  if (!isRoomWide) setHeapGrowth(1 + BUFFER_ROOM_BYTES / heapBytes);
+  isRoomWide = true;
+}
+
+function setHeapGrowth(share: number): void {
+  setFlagsFromString(`--heap-growing-percent=${Math.round(100 * share)}`);
 }
 
 /** For a client library, which has sent or received so many bytes. It leaves a program alone while only the program allocates. */
@@ -40,20 +59,39 @@ export function collectBuffersAfter(bytes: number): void {
   collectIfGrown((heapBytes) => (heapBytes > MAX_PROGRAM_HEAP_BYTES ? Infinity : MIN_GROWTH_BYTES));
 }
 
-function collectIfGrown(growthOf: (heapBytes: number) => number): void {
+/**
+ * The memory for a result that a client library is about to fill. A program often keeps a result during its next call, so a
+ * collection that followed each long one would promote them all. It precedes them instead.
+ */
+export function resultBuffer(length: number): Uint8Array<ArrayBuffer> {
+  if (length >= MIN_GROWTH_BYTES / 2)
+    collectIfGrown((heapBytes) => (heapBytes > MAX_PROGRAM_HEAP_BYTES ? Infinity : 0));
+  return uninitialized(length);
+}
+
+function collectIfGrown(growthOf: (heapBytes: number) => number, collected?: (heapBytes: number) => void): void {
   const { external_memory: bufferBytes, used_heap_size: heapBytes } = getHeapStatistics();
   leastBytes = Math.min(leastBytes, bufferBytes);
   // During the marking of a full collection, V8 would finish all of that in one pause instead.
   if (bufferBytes - leastBytes < growthOf(heapBytes) || isMarking) return;
-  if (collect === undefined && (collect = collector()) !== undefined) watchMarking();
+  if (collect === undefined && (collect = collector()) !== undefined) {
+    watchMarking();
+    // glibc keeps twice as much free memory as the largest block that it has freed. With less, the buffers after each collection would
+    // fault their pages in again.
+    uninitialized(MIN_GROWTH_BYTES + MIB);
+  }
   collect?.({ type: 'minor' });
   leastBytes = Infinity;
+  if (collect !== undefined) collected?.(heapBytes);
 }
 
 function watchMarking(): void {
   new PerformanceObserver((list) => {
-    const { detail } = list.getEntries().at(-1) as unknown as { detail: { kind: number } };
-    isMarking = detail.kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL;
+    const kinds = list.getEntries().map((entry) => (entry as unknown as { detail: { kind: number } }).detail.kind);
+    isMarking = kinds.at(-1) === constants.NODE_PERFORMANCE_GC_INCREMENTAL;
+    if (!isRoomWide || !kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) return;
+    setHeapGrowth(1);
+    isRoomWide = false;
   }).observe({ type: 'gc' });
 }
 

@@ -2,7 +2,7 @@
  * The code that the bundled plugins share with the core: `import ... from 'chorale/sdk/internal'`. Any release may change it.
  */
 export { OVERHEAD_BYTES } from '../base/ais-limits.js';
-export { fillWith, lengthOf } from '../base/bytes.js';
+export { fillWith, lengthOf, uninitialized } from '../base/bytes.js';
 export { printedConditions } from '../base/conditions.js';
 export { listsService } from '../base/configuration.js';
 export { BELOW_WRAP, counterStart, nextNumber } from '../base/counters.js';
@@ -34,6 +34,7 @@ export { MISREAD_FILE, SharedFlagsImport, UpgradedFile } from '../migrations/fil
 export { hasDisjointQuorums } from '../host/contract/durability.js';
 export type { Spelling } from '../migrations/files/plugins.js';
 export { isReleasedFailure } from '../migrations/log-rules/recorded-texts.js';
+export { resultBuffer } from '../platform/buffer-collection.js';
 export { AgreedLimits, defaultCapacity } from '../replication/agreed-limits.js';
 export type { ServiceCapacity } from '../replication/agreed-limits.js';
 export { isFixedMajority } from '../host/authority/fixed-majority.js';

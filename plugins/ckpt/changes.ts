@@ -1,4 +1,5 @@
 import { SaError, badHandle } from 'chorale/sdk/library';
+import { fillingOf } from './filling.js';
 import type { Ckpt } from './client.js';
 import type { CkptCheckpoint } from './ckpt-checkpoint.js';
 import { Operations } from './protocol.js';
@@ -122,7 +123,7 @@ export class CkptChanges implements AsyncIterable<ChangeBatch> {
     const request = { handle: this.checkpoint.number, reset: false, mark };
     const { reset, sections, more, reached, data, rest } = await this.ckpt.request(Operations.changes, request);
     const sizes = sections.map(({ size }) => size);
-    const whole = rest === 0 ? data : await this.checkpoint.rest(data, sizes, rest);
+    const whole = rest === 0 ? data : await this.checkpoint.rest(fillingOf(data, sizes), rest);
     let at = 0;
     // Copies, so that a section that the program keeps does not hold the whole reply in memory.
     const changed = sections.map(({ id, deleted, size }) => ({

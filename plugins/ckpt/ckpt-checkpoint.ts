@@ -13,6 +13,8 @@ import {
 import { checkRetention, type CreationAttributes } from './attributes.js';
 import { CkptChanges } from './changes.js';
 import type { Ckpt } from './client.js';
+import { fillingOf, type Filling } from './filling.js';
+import type { ReadReply } from './messages.proto.js';
 import { CreationFlags, ELEMENT_BYTES, LONG_REQUEST_BYTES, OpenFlags, Operations, SectionsChosen } from './protocol.js';
 import { fromWire } from './records.js';
 import { CkptSectionIteration } from './section-iteration.js';
@@ -191,15 +193,17 @@ export class CkptCheckpoint {
     const elements = readElements(ioVector);
     this.check(OpenFlags.READ);
     const bytes = elements.reduce((sum, { id }) => sum + id.length + ELEMENT_BYTES, 0);
-    const { error, element, cause, sizes, data, rest } = await this.ckpt.request(
-      Operations.read,
-      { handle: this.number, elements },
-      bytes,
-    );
+    const only = elements.length === 1 ? byteView(ioVector[0]!.dataBuffer) : undefined;
+    let result: Filling | undefined;
+    const arrived = ({ data, sizes }: ReadReply): void => void (result = fillingOf(data, sizes, only));
+    const request = { handle: this.number, elements };
+    const reply = await this.ckpt.request(Operations.read, request, bytes, { arrived, inPlace: true });
+    const { error, element, cause, sizes, rest } = reply;
     if (error !== SaErrorCode.OK) throw new CkptVectorError(error, element, cause);
-    const only = sizes.length === 1 ? byteView(ioVector[0]!.dataBuffer) : undefined;
-    if (rest !== 0 && only !== undefined) return [await this.rest(data, sizes, rest, only.subarray(0, sizes[0]))];
-    const whole = rest === 0 ? data : await this.rest(data, sizes, rest);
+    // A request in parts does not call `arrived`, and its reply is a copy.
+    result ??= fillingOf(reply.data, sizes, only);
+    const whole = rest === 0 ? result.whole : await this.rest(result, rest);
+    if (whole.buffer === only?.buffer) return [whole];
     let at = 0;
     return sizes.map((size, index) => {
       const part = sizes.length === 1 ? whole : whole.subarray(at, (at += size));
@@ -266,18 +270,20 @@ export class CkptCheckpoint {
   }
 
   /** @internal Fetches the data that did not fit in a reply. */
-  async rest(
-    first: Uint8Array,
-    sizes: readonly number[],
-    rest: number,
-    whole: Uint8Array = new Uint8Array(sizes.reduce((sum, size) => sum + size, 0)),
-  ): Promise<Uint8Array> {
-    whole.set(first);
-    for (let at = first.length; at < whole.length;) {
-      const { data } = await this.ckpt.request(Operations.readRest, { rest, offset: at });
-      if (data.length === 0) throw new SaError('ERR_LIBRARY', 'the service sent less than it had announced');
+  async rest({ whole, filled }: Filling, rest: number): Promise<Uint8Array> {
+    const { length } = whole;
+    let at = filled;
+    const arrived = ({ data }: { data: Uint8Array }): void => {
+      // The program may have transferred its buffer meanwhile.
+      if (at + data.length > whole.length) return;
       whole.set(data, at);
       at += data.length;
+    };
+    while (at < length) {
+      const offset = at;
+      await this.ckpt.request(Operations.readRest, { rest, offset }, 0, { arrived, inPlace: true });
+      if (at === offset)
+        throw new SaError('ERR_LIBRARY', 'the data does not fit the buffer, or ends early; read again');
     }
     return whole;
   }

@@ -3,7 +3,7 @@ import { SaError } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { concatInSteps } from './copy.js';
 import { Iteration } from './iteration.js';
-import { PART_BYTES } from './protocol.js';
+import { READ_PART_BYTES } from './protocol.js';
 
 interface Reader {
   readonly iterations: Map<number, Iteration>;
@@ -53,14 +53,14 @@ export class LocalReads {
 
   /** The same for one part. Throws ERR_NO_RESOURCES. */
   firstPartOf(owner: OwnerId, data: Uint8Array, isView = true): FirstPart {
-    if (data.length <= PART_BYTES) return { data, rest: 0 };
+    if (data.length <= READ_PART_BYTES) return { data, rest: 0 };
     this.checkRoom(owner, data.length);
     const { rests } = this.reader(owner);
     const rest = (this.lastRest = nextNumber(this.lastRest, rests));
     const kept = { data };
     rests.set(rest, kept);
     if (isView) this.views.add(kept);
-    return { data: data.subarray(0, PART_BYTES), rest };
+    return { data: data.subarray(0, READ_PART_BYTES), rest };
   }
 
   /** Returns a chunk of a large read, and frees the read with its last chunk. Throws ERR_NOT_EXIST. */
@@ -68,11 +68,11 @@ export class LocalReads {
     const { rests } = this.reader(owner);
     const kept = rests.get(rest);
     if (kept === undefined) throw new SaError('ERR_NOT_EXIST', 'there is no such read');
-    if (offset + PART_BYTES >= kept.data.length) {
+    if (offset + READ_PART_BYTES >= kept.data.length) {
       rests.delete(rest);
       this.views.delete(kept);
     }
-    return kept.data.subarray(offset, offset + PART_BYTES);
+    return kept.data.subarray(offset, offset + READ_PART_BYTES);
   }
 
   /** Throws ERR_NO_RESOURCES. */

@@ -109,7 +109,9 @@ export const SA_CKPT_GENERATED_SECTION_ID = new Uint8Array(0);
 export const LONG_REQUEST_BYTES = 350 * 1024;
 /** An element of a vector counts as this much besides its id and data, because a node decodes one message in one step. */
 export const ELEMENT_BYTES = 128;
-/** The size of the parts of long requests and read results. */
+/** The size of the parts of a long read, each of which is a round trip. It fits the same datagram as `LONG_REQUEST_BYTES`. */
+export const READ_PART_BYTES = 320 * 1024;
+/** The size of the parts of long requests. */
 export const PART_BYTES = 128 * 1024;
 /** So many fit into the memory that a client shares with its daemon, so none has to poll for room. */
 export const PARTS_IN_FLIGHT = 6;

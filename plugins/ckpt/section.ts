@@ -1,12 +1,15 @@
 import type { Steps } from 'chorale/sdk/engine';
 import type { SaTime } from 'chorale/sdk/library';
 import { copyInSteps } from './copy.js';
+import { claim, isClaimable } from './transfers.js';
 
 const EMPTY = new Uint8Array(0);
 /** Maximum spare capacity that a section allocates for growth. */
 const MAX_SPARE_BYTES = 16 * 1024 * 1024;
 /** A longer copy would take too long for one step. */
 const MAX_IN_PLACE_BYTES = 16 * 1024 * 1024;
+/** Shorter data never arrives in parts by itself, so its request may be mostly something else. */
+const MIN_CLAIMED_BYTES = 128 * 1024;
 
 /** Receives a section's copy before its next change. It is weak, because nothing reports that a snapshot has been abandoned. */
 export type Originals = WeakRef<Map<Section, Section>>;
@@ -17,6 +20,8 @@ export class Section {
   private madeBy = 0;
   /** At least `size` bytes; the excess is undefined. */
   private bytes: Uint8Array = EMPTY;
+  /** The buffer of `bytes`, if it has come from a long request. Only a full garbage collection would free it, so the section does. */
+  private claimed: ArrayBuffer | undefined = undefined;
   size = 0;
   /** A snapshot has the same `bytes`, so a write must not change them. */
   private isShared = false;
@@ -97,8 +102,26 @@ export class Section {
   overwrite(data: Uint8Array): void {
     this.preserve();
     this.bytes = data;
+    this.claimed = data.length < MIN_CLAIMED_BYTES ? undefined : claim(data);
     this.size = data.length;
     this.isShared = false;
+  }
+
+  /**
+   * Replaces the content by that of a long request, without a copy. Returns false, and changes nothing, for any other `data`. No reader
+   * may have a view of the section.
+   */
+  takeOver(data: Uint8Array): boolean {
+    if (data.length < MIN_CLAIMED_BYTES || !isClaimable(data)) return false;
+    this.free();
+    this.overwrite(data);
+    return true;
+  }
+
+  /** Call it when the content is no longer needed, and no reader has a view of it. */
+  free(): void {
+    if (!this.isShared) this.claimed?.transfer(0);
+    this.claimed = undefined;
   }
 
   /**
@@ -130,6 +153,7 @@ export class Section {
       const own = new Uint8Array(end > length ? Math.max(end, length + Math.min(length, MAX_SPARE_BYTES)) : length);
       yield* copyInSteps(this.data, own, 0);
       this.bytes = own;
+      this.claimed = undefined;
       this.isShared = false;
     } else if (offset > this.size) this.bytes.fill(0, this.size, offset);
     yield* copyInSteps(data, this.bytes, offset);

@@ -1,3 +1,4 @@
+import { uninitialized } from 'chorale/sdk/internal';
 import { SaError } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { concatInSteps } from './copy.js';
@@ -20,8 +21,20 @@ interface Incomplete extends Transfer {
 export interface Reassembled {
   /** The caller may keep and change it. */
   readonly body: Uint8Array;
-  /** Frees the body, which has lived too long for a minor garbage collection. Nothing may have a view of it. */
+  /** Frees the body, which has lived too long for a minor garbage collection, unless it is claimed. Nothing may have a view of it. */
   free(): void;
+}
+
+const unclaimed = new WeakSet<ArrayBufferLike>();
+
+/** Makes the caller the owner of a reassembled request's whole buffer. Returns undefined if `view` lies in any other memory. */
+export function claim(view: Uint8Array): ArrayBuffer | undefined {
+  return unclaimed.delete(view.buffer) ? (view.buffer as ArrayBuffer) : undefined;
+}
+
+/** Whether `claim` would succeed. */
+export function isClaimable(view: Uint8Array): boolean {
+  return unclaimed.has(view.buffer);
 }
 
 /** Maximum bytes of incomplete requests per client; more is ERR_NO_RESOURCES. */
@@ -43,7 +56,7 @@ export class Transfers {
     const key = `${owner}/${transfer}`;
     let known = this.transfers.get(key);
     if (known === undefined) {
-      const whole = new Uint8Array(total.announced + announced <= MAX_TRANSFER_BYTES ? announced : 0);
+      const whole = uninitialized(total.announced + announced <= MAX_TRANSFER_BYTES ? announced : 0);
       this.transfers.set(key, (known = { owner, transfer, parts: [], whole, length: 0, isShared: false }));
       this.totals.set(owner, total);
       total.count++;
@@ -63,7 +76,8 @@ export class Transfers {
     if (known === undefined) return undefined;
     const isReusable = known.length === known.whole.length && !known.isShared;
     const body = isReusable ? known.whole : yield* concatInSteps(known.parts);
-    return { body, free: () => void (body.buffer as ArrayBuffer).transfer(0) };
+    unclaimed.add(body.buffer);
+    return { body, free: () => void claim(body)?.transfer(0) };
   }
 
   *values(): Generator<Transfer, void> {

@@ -14,34 +14,46 @@ export class HandleType<T extends object> {
 const INDEX_BITS = 32n;
 const INDEX_MASK = (1n << INDEX_BITS) - 1n;
 
+interface Entry {
+  readonly handle: bigint;
+  readonly type: HandleType<object>;
+  readonly object: object;
+}
+
+/** No two live handles of a database have the same index. A program in JavaScript may pass anything, which gets -1. */
+export function indexOfHandle(handle: bigint): number {
+  return typeof handle === 'bigint' ? Number(handle & INDEX_MASK) : -1;
+}
+
 /**
  * Issues 64-bit handles: an entry index in the low half and a random check value in the high half. A handle that was never issued or
  * was destroyed is detected even if its entry has been reused. 0 is never a valid handle.
  */
 export class HandleDatabase {
-  private readonly entries = new Map<bigint, { readonly type: HandleType<object>; readonly object: object }>();
-  private readonly free: bigint[] = [];
+  /** By index. A Map would retain the objects of destroyed handles until a full garbage collection. */
+  private readonly entries: (Entry | undefined)[] = [];
+  private readonly free: number[] = [];
 
   /** @param entropy the source of the check values; by default the operating system's */
   constructor(private readonly entropy: Entropy = new NodeEntropy()) {}
 
   /** The number of live handles. */
   get size(): number {
-    return this.entries.size;
+    return this.entries.length - this.free.length;
   }
 
   /** Registers an object, and returns its new handle. */
   create<T extends object>(type: HandleType<T>, object: T): bigint {
-    const index = this.free.pop() ?? BigInt(this.size);
-    const handle = (BigInt(1 + this.entropy.below(2 ** 32 - 1)) << INDEX_BITS) | index;
-    this.entries.set(handle, { type, object });
+    const index = this.free.pop() ?? this.entries.length;
+    const handle = (BigInt(1 + this.entropy.below(2 ** 32 - 1)) << INDEX_BITS) | BigInt(index);
+    this.entries[index] = { handle, type, object };
     return handle;
   }
 
   /** The handle's object, or undefined. */
   find<T extends object>(type: HandleType<T>, handle: bigint): T | undefined {
-    const entry = this.entries.get(handle);
-    return entry !== undefined && entry.type === type ? (entry.object as T) : undefined;
+    const entry = this.entries[indexOfHandle(handle)];
+    return entry !== undefined && entry.handle === handle && entry.type === type ? (entry.object as T) : undefined;
   }
 
   /** The handle's object. Throws ERR_BAD_HANDLE. */
@@ -53,7 +65,10 @@ export class HandleDatabase {
 
   /** Invalidates the handle. Idempotent. */
   destroy(handle: bigint): void {
-    if (this.entries.delete(handle)) this.free.push(handle & INDEX_MASK);
+    const index = indexOfHandle(handle);
+    if (index < 0 || this.entries[index]?.handle !== handle) return;
+    this.entries[index] = undefined;
+    this.free.push(index);
   }
 }
 

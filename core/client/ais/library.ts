@@ -12,6 +12,7 @@ import { sessionTextOf } from '../protocol/connection-errors.js';
 import {
   EventReader,
   RequestWriter,
+  decodeEvent,
   partsOf,
   viewed,
   type Codec,
@@ -20,7 +21,8 @@ import {
 } from '../protocol/operations.js';
 import { CallbackQueue, type DispatchFlags, type QueueOptions, type SelectionObject } from './dispatch.js';
 import { SaError, saErrorOf } from '../protocol/ais/error.js';
-import { HandleDatabase, HandleType, badHandle } from './handles.js';
+import { HandleDatabase, HandleType, badHandle, indexOfHandle } from './handles.js';
+import type { MessageView } from '../../base/message-view.js';
 import { lockHoldersOf, type LockHolder } from './lock-holders.js';
 import { SA_TIME_END, timeoutMs, type SaTime } from '../protocol/ais/time.js';
 import { negotiateVersion, type SaVersion } from '../protocol/ais/version.js';
@@ -144,15 +146,23 @@ export interface CallOptions<R> {
   readonly arrived?: (reply: R) => void;
   /** Called if the call succeeds after its timeout, to undo its effect. */
   readonly late?: (reply: R) => void;
+  /** @internal The reply's bytes are not copied, and are valid only during `arrived`, which must not throw or close the handle. */
+  readonly inPlace?: boolean;
 }
 
-type Done = (error: SaError | undefined, body: Uint8Array) => void;
+interface Done {
+  (error: SaError | undefined, body: Uint8Array): void;
+  inPlace?: boolean;
+}
 
 /** @internal The key by which a handle says that its service is gone. It cannot collide with a member of a subclass. */
 export const IS_LOST = Symbol.for('chorale.isLost');
 
 /** Delay before a request to a busy service is retried. */
 const BUSY_RETRY_MS = 10;
+
+/** A shorter event is cheaper to copy than to decode twice. */
+const MIN_IN_PLACE_BYTES = 4096;
 
 /** Call numbers wrap at this value so that they remain small integers in V8. */
 const CALLS = 2 ** 30;
@@ -179,8 +189,8 @@ export abstract class AisHandle<C extends object> {
   readonly #events = new EventReader();
   readonly #calls = new Map<number, Done>();
   readonly #notices = new Map<number, (body: Uint8Array) => void>();
-  /** The handles of objects opened through this handle, with their cleanup functions. */
-  readonly #objects = new Map<bigint, () => void>();
+  /** The handles of objects opened through this handle, with their cleanup functions, by index. */
+  readonly #objects: ({ readonly handle: bigint; readonly ended: () => void } | undefined)[] = [];
   /** @internal */
   [LAST_CALL]: number;
   #state: 'open' | 'lost' | 'finalized' = 'open';
@@ -199,6 +209,7 @@ export abstract class AisHandle<C extends object> {
     this.handle = library.handles.create(library.type, this);
     connection.onClose((reason) => this.#lost(reason));
     connection.onEvent((message) => this.#arrived(message));
+    connection.readEvents?.({ read: (message) => this.#takeInPlace(message), take: () => undefined });
   }
 
   /**
@@ -366,13 +377,14 @@ export abstract class AisHandle<C extends object> {
   /** Creates a handle for an object opened through this handle. `finalize` calls `ended` and then destroys it. */
   protected open<T extends object>(type: HandleType<T>, object: T, ended: () => void = () => undefined): bigint {
     const handle = this.handles.create(type, object);
-    this.#objects.set(handle, ended);
+    this.#objects[indexOfHandle(handle)] = { handle, ended };
     return handle;
   }
 
   /** Destroys the handle of a closed object. */
   protected closed(handle: bigint): void {
-    this.#objects.delete(handle);
+    const index = indexOfHandle(handle);
+    if (this.#objects[index]?.handle === handle) this.#objects[index] = undefined;
     this.handles.destroy(handle);
   }
 
@@ -389,12 +401,12 @@ export abstract class AisHandle<C extends object> {
     operation: Operation<Q, R>,
     request: Q,
     deadline: number,
-    { arrived, late }: CallOptions<R>,
+    { arrived, late, inPlace }: CallOptions<R>,
   ): Promise<R> | undefined {
     let isFull = false;
     const reply = new Promise<R>((resolve, reject) => {
       let over = false;
-      isFull = !this.#askIfRoom(operation, request, (error, body) => {
+      const done: Done = (error, body) => {
         timer?.stop();
         const outcome = outcomeOf(operation, error, body);
         if (over) {
@@ -403,7 +415,9 @@ export abstract class AisHandle<C extends object> {
           arrived?.(outcome.reply);
           resolve(outcome.reply);
         } else reject(outcome.error);
-      });
+      };
+      if (inPlace === true) done.inPlace = true;
+      isFull = !this.#askIfRoom(operation, request, done);
       if (isFull) return;
       const timer = this.#deadline(deadline, () => {
         over = true;
@@ -453,6 +467,16 @@ export abstract class AisHandle<C extends object> {
     return this.#state === 'open';
   };
 
+  /** Returns undefined if the event must be copied. */
+  #takeInPlace(message: MessageView): true | undefined {
+    const { bytes, offset, length } = message;
+    if (length < MIN_IN_PLACE_BYTES) return undefined;
+    const event = decodeEvent(bytes, offset, offset + length);
+    if (event.kind !== 'completion' || this.#calls.get(event.call)?.inPlace !== true) return undefined;
+    this.#takeEvent(bytes, offset, offset + length);
+    return true;
+  }
+
   #arrived(message: Uint8Array): void {
     if (this.#state === 'finalized') return;
     try {
@@ -481,11 +505,12 @@ export abstract class AisHandle<C extends object> {
     const calls = [...this.#calls.values()];
     this.#calls.clear();
     for (const done of calls) done(error, nothing);
-    for (const [handle, ended] of this.#objects) {
-      ended();
-      this.handles.destroy(handle);
-    }
-    this.#objects.clear();
+    // Unlike a loop, this skips the indices of other handles' objects.
+    this.#objects.forEach((object) => {
+      object?.ended();
+      if (object !== undefined) this.handles.destroy(object.handle);
+    });
+    this.#objects.length = 0;
     this.handleEnded?.(error);
   }
 }

@@ -1,5 +1,6 @@
 import { rmdirSync, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { uninitialized } from '../../base/bytes.js';
 import { attempt } from '../../base/errors.js';
 import { collectBuffersAfter } from '../../platform/buffer-collection.js';
 import { isRunning } from '../../platform/is-running.js';
@@ -28,7 +29,7 @@ export class ShmWire extends LibqbWire {
   private readonly responseReader: RingReader;
   private readonly eventReader: RingReader;
   private readonly wakeup: PeerWakeup;
-  private readonly slab = new Slab();
+  private readonly slab = new Slab(uninitialized);
   /** The message being sent. */
   private readonly parts: Uint8Array[] = [];
   /** A view of the current event in the ring. */

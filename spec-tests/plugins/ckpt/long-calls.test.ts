@@ -6,6 +6,7 @@ import { CkptLibrary } from '../../../plugins/ckpt/client.js';
 import { WriteReply, WriteRequest } from '../../../plugins/ckpt/messages.proto.js';
 import { LONG_REQUEST_BYTES, Operations, PART_BYTES } from '../../../plugins/ckpt/protocol.js';
 import { RecordLoader, stableRecordsOf } from '../../../plugins/ckpt/records.js';
+import { Section } from '../../../plugins/ckpt/section.js';
 import { CheckpointSpace } from '../../../plugins/ckpt/space.js';
 import { A1, CkptCluster, READ, RWC, WRITE, bytes, text } from './cluster.js';
 import { Rogue } from './rogue.js';
@@ -25,13 +26,14 @@ async function started() {
 describe('CKPT calls that exceed one message', function () {
   this.timeout(20_000);
 
-  for (const change of ['a short write', 'a long write', 'an overwrite'])
+  for (const change of ['a short write', 'a long write', 'an overwrite', 'a deletion'])
     it(`reads a section as it was at the call, although ${change} comes before the last part`, async () => {
       const { all, checkpoint, rogue } = await started();
       const { reply } = await rogue.ask(Operations.read, { handle: 1, elements: [{ id: bytes('s'), offset: 0 }] });
       if (change === 'an overwrite') await all.settled(checkpoint.sectionOverwrite('s', 'b'.repeat(SIZE)));
       else if (change === 'a long write') await all.write(checkpoint, 's', 'b'.repeat(SIZE));
-      else await all.write(checkpoint, 's', 'b', SIZE - 1);
+      else if (change === 'a short write') await all.write(checkpoint, 's', 'b', SIZE - 1);
+      else await all.settled(checkpoint.sectionDelete('s')).then(() => all.create(checkpoint, 's', 'b'));
       let read = text(reply!.data);
       while (read.length < SIZE)
         read += text((await rogue.ask(Operations.readRest, { rest: reply!.rest, offset: read.length })).reply!.data);
@@ -79,6 +81,26 @@ describe('CKPT calls that exceed one message', function () {
     expect(text(body)).to.equal('abcd');
     body.fill(0);
     expect([...readLater]).to.deep.equal(readAtOnce);
+  });
+
+  it("frees the memory of a section's long request as soon as it is replaced, unless a snapshot has it", () => {
+    const { transfers } = new CheckpointSpace();
+    const section = new Section('s', SA_TIME_END);
+    const takeOver = (letter: string): Uint8Array => {
+      transfers.part('1.1.1', 1, bytes(letter.repeat(SIZE)), SIZE);
+      const request = finishSteps(transfers.take('1.1.1', 1))!;
+      expect(section.takeOver(request.body)).to.equal(true);
+      request.free();
+      return request.body;
+    };
+    const [first, second] = [takeOver('a'), takeOver('b')];
+    const originals = new Map<Section, Section>();
+    const snapshot = new WeakRef(originals);
+    section.saveIn(snapshot);
+    takeOver('c');
+    expect([first.length, second.length, originals.size]).to.deep.equal([0, SIZE, 1]);
+    expect([section.takeSaved(snapshot).data.at(-1), section.data.at(-1)]).to.deep.equal([...bytes('bc')]);
+    expect(section.takeOver(new Uint8Array(SIZE)), 'other memory').to.equal(false);
   });
 
   it('lets the program reuse its buffer at once, although the write has to wait for the send queue', async () => {

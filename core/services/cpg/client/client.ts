@@ -14,7 +14,9 @@ import {
 } from '../../../client/service-client.js';
 import {
   MessageReader,
+  isFragment,
   readEvent,
+  readFragment,
   type CpgEvent,
   type CpgFragmentEvent,
   type CpgMember,
@@ -100,7 +102,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     super(connection, options);
     // Read messages in place, so that only the payload is copied.
     connection.readEvents?.<CpgMessageEvent | readonly CpgMessageEvent[]>({
-      read: (message) => (this.left ? undefined : this.messages.read(message)),
+      read: (message) => (this.left ? undefined : (this.messages.read(message) ?? this.assembleInPlace(message))),
       take: (events) => this.told(events),
     });
   }
@@ -241,17 +243,20 @@ export class CpgClient extends ServiceClient<CpgEvent> {
   }
 
   private async sendFragments(data: Uint8Array, guarantee: number, options: CallOptions): Promise<void> {
+    const message = request(RequestId.PARTIAL_MCAST, Size.REQUEST_PARTIAL_MCAST + FRAGMENT_BYTES);
     for (let start = 0; start < data.length;) {
-      const fragment = data.subarray(start, start + FRAGMENT_LIMIT);
+      const fragment = data.subarray(start, start + FRAGMENT_BYTES);
       const end = start + fragment.length;
       const type = start === 0 ? FragmentType.FIRST : end === data.length ? FragmentType.LAST : FragmentType.MIDDLE;
-      const message = request(RequestId.PARTIAL_MCAST, Size.REQUEST_PARTIAL_MCAST + fragment.length)
+      const size = Size.REQUEST_PARTIAL_MCAST + fragment.length;
+      message
+        .u32(8, size)
         .u32(24, guarantee)
         .u32(32, data.length)
         .u32(40, fragment.length)
         .u32(48, type)
         .put(Size.REQUEST_PARTIAL_MCAST, fragment);
-      const answer = await this.untilNotBusy(message.bytes, BUSY, options);
+      const answer = await this.untilNotBusy(message.bytes.subarray(0, size), BUSY, options);
       if (answer.i32(16) === CsErrorCode.ERR_INTERRUPT) {
         start = 0;
         continue;
@@ -278,7 +283,11 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     if (event.kind === 'membership') this.membershipChanged(event);
   }
 
-  private assemble(fragment: CpgFragmentEvent): CpgEvent | undefined {
+  private assembleInPlace(message: MessageView): CpgMessageEvent | [] | undefined {
+    return isFragment(message) ? (this.assemble(readFragment(message)) ?? []) : undefined;
+  }
+
+  private assemble(fragment: CpgFragmentEvent): CpgMessageEvent | undefined {
     const data = this.reassembly.add(fragment);
     return data && { kind: 'message', sender: { nodeId: fragment.nodeId, pid: fragment.pid }, data };
   }
@@ -301,6 +310,9 @@ function nameOf(group: GroupName): Uint8Array {
   }
   return name;
 }
+
+/** Two of these fit the memory that a reader shares with its daemon, so the daemon need not wait for it after each. */
+const FRAGMENT_BYTES = 512 * 1024;
 
 /** A join or leave also waits while the previous one is in flight. */
 const BUSY = [CsErrorCode.ERR_TRY_AGAIN, CsErrorCode.ERR_BUSY];

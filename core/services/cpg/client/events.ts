@@ -1,3 +1,4 @@
+import { uninitialized } from '../../../base/bytes.js';
 import { MessageView } from '../../../base/message-view.js';
 import { Slab } from '../../../base/slab.js';
 import type { RingId } from '../../../base/ring.js';
@@ -69,14 +70,7 @@ export function readEvent(bytes: Uint8Array): CpgEvent | CpgFragmentEvent | unde
         data: message.subarray(Size.DELIVER_EVENT, message.u32(160)),
       };
     case ResponseId.PARTIAL_DELIVER_EVENT:
-      return {
-        kind: 'fragment',
-        messageLength: message.u32(160),
-        nodeId: message.u32(176),
-        pid: message.u32(184),
-        type: message.u32(192),
-        data: message.subarray(Size.PARTIAL_DELIVER_EVENT, message.u32(168)),
-      };
+      return readFragment(message);
     case ResponseId.CONFCHG_EVENT:
       return readMembership(message);
     case ResponseId.TOTEM_CONFCHG_EVENT:
@@ -86,9 +80,26 @@ export function readEvent(bytes: Uint8Array): CpgEvent | CpgFragmentEvent | unde
   }
 }
 
+/** Whether `readFragment` can read the event. */
+export function isFragment(message: MessageView): boolean {
+  const room = message.length - Size.PARTIAL_DELIVER_EVENT;
+  return room >= 0 && message.i32(0) === ResponseId.PARTIAL_DELIVER_EVENT && message.u32(168) <= room;
+}
+
+export function readFragment(message: MessageView): CpgFragmentEvent {
+  return {
+    kind: 'fragment',
+    messageLength: message.u32(160),
+    nodeId: message.u32(176),
+    pid: message.u32(184),
+    type: message.u32(192),
+    data: message.subarray(Size.PARTIAL_DELIVER_EVENT, message.u32(168)),
+  };
+}
+
 /** Reads messages in place and copies only their payload. */
 export class MessageReader {
-  private readonly slab = new Slab((length) => new Uint8Array(Buffer.allocUnsafeSlow(length).buffer));
+  private readonly slab = new Slab(uninitialized);
   private sender: CpgMember = { nodeId: 0, pid: 0 };
 
   /** Returns undefined unless `message` is a complete group message or message list. */

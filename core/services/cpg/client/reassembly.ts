@@ -1,7 +1,7 @@
-import { concat } from '../../../base/bytes.js';
+import { uninitialized } from '../../../base/bytes.js';
 import { FragmentType } from '../protocol.js';
 
-/** A message fragment; the receiver owns `data`. */
+/** A message fragment. `data` may be a view of the connection's memory. */
 export interface Fragment {
   readonly nodeId: number;
   readonly pid: number;
@@ -12,8 +12,7 @@ export interface Fragment {
 }
 
 interface Unfinished {
-  readonly messageLength: number;
-  readonly parts: Uint8Array[];
+  readonly bytes: Uint8Array;
   length: number;
 }
 
@@ -24,18 +23,19 @@ export class Reassembly {
   /** Returns the whole message after its last fragment. An inconsistent fragment discards the sender's partial message. */
   add({ nodeId, pid, type, messageLength, data }: Fragment): Uint8Array | undefined {
     const key = `${nodeId} ${pid}`;
-    if (type === FragmentType.FIRST) this.unfinished.set(key, { messageLength, parts: [], length: 0 });
+    // As in libcpg. Only the pages that fragments have filled take memory.
+    if (type === FragmentType.FIRST) this.unfinished.set(key, { bytes: uninitialized(messageLength), length: 0 });
     const message = this.unfinished.get(key);
     if (!message) return undefined;
-    message.length += data.length;
-    if (message.messageLength !== messageLength || message.length > messageLength) {
+    if (message.bytes.length !== messageLength || message.length + data.length > messageLength) {
       this.unfinished.delete(key);
       return undefined;
     }
-    message.parts.push(data);
+    message.bytes.set(data, message.length);
+    message.length += data.length;
     if (type !== FragmentType.LAST) return undefined;
     this.unfinished.delete(key);
-    return message.length === messageLength ? concat(message.parts) : undefined;
+    return message.length === messageLength ? message.bytes : undefined;
   }
 
   /** Discards the partial message of a process that has left. */
