@@ -8,7 +8,7 @@ import { CLUSTER_ROWS } from './cluster-rows.js';
 import { COMMAND_ROWS } from './command-rows.js';
 import { COROSYNC_ROWS } from './corosync-rows.js';
 import { HTTP_ROWS, httpSections } from './http-rows.js';
-import { marksOf, type Point } from './marks.js';
+import { marksOf, medianOf, type Point } from './marks.js';
 import { KIB, MIB, type Row } from './row.js';
 import { SA_FORUM_ROWS } from './sa-forum-rows.js';
 
@@ -16,6 +16,7 @@ const ROWS = [...C_ROWS, ...SA_FORUM_ROWS, ...COROSYNC_ROWS, ...CLUSTER_ROWS, ..
 const MIN_BYTES = 16;
 /** Several callers get only the sizes at which all their data together stays below this. */
 const MAX_BYTES_IN_FLIGHT = 8 * MIB;
+const CONFIRMING_RUNS = 5;
 const HEAD = ['interface', 'call', 'bytes', 'p50 µs', 'p99 µs', 'calls/s', 'with 8', 'with 64', 'marks'];
 
 interface Options {
@@ -49,8 +50,18 @@ async function* linesOf(row: Row, ring: LoopbackRing, options: Options): AsyncIt
   let smaller: Point | undefined;
   for (const [place, bytes] of sizes.entries()) {
     let point = await time(bytes, 1, 0.4, place === 0 && row.via !== 'command' ? 1.5 : 0.15);
-    // A short sample may have met the compiler, or another program.
-    if (marksOf(point, smaller).length > 0) point = await time(bytes, 1, 1, 0.1);
+    let marks = marksOf(point, smaller);
+    // The machine's speed changes within seconds, so only samples in turns can confirm a mark.
+    if (marks.length > 0) {
+      const other = marks.some((mark) => mark.startsWith('cliff')) ? smaller!.bytes : undefined;
+      const [own, others] = [[] as Point[], [] as Point[]];
+      for (let run = 0; run < CONFIRMING_RUNS; run++) {
+        if (other !== undefined) others.push(await time(other, 1, 0.4, 0.1));
+        own.push(await time(bytes, 1, 0.4, 0.1));
+      }
+      point = medianOf(own);
+      marks = marksOf(point, other === undefined ? undefined : medianOf(others));
+    }
     const rates = [short(1e6 / point.mean)];
     for (const callers of [8, 64]) {
       const largest = row.via === 'command' ? 0 : sizes.findLast((one) => one * callers <= MAX_BYTES_IN_FLIGHT);
@@ -58,7 +69,7 @@ async function* linesOf(row: Row, ring: LoopbackRing, options: Options): AsyncIt
       rates.push(isTimed ? short((1e6 * callers) / (await time(bytes, callers, 0.4)).mean) : '');
     }
     const size = bytes === 0 ? '' : bytes.toLocaleString('en');
-    yield [row.via, row.call, size, short(point.p50), short(point.p99), ...rates, marksOf(point, smaller).join(', ')];
+    yield [row.via, row.call, size, short(point.p50), short(point.p99), ...rates, marks.join(', ')];
     smaller = point;
   }
 }

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { Agent, request } from 'node:http';
 import { join } from 'node:path';
+import { collectBuffersAfter } from '../../core/platform/buffer-collection.js';
 import { addressOf, type LoopbackLayout } from '../../core/platform/loopback-layout.js';
 import { retried } from '../coordination/measure.js';
 import { MAX_VALUE_BYTES, callersOf, timeCallers, type Row } from './row.js';
@@ -28,7 +29,8 @@ function sender(port: number, agent: Agent): Send {
     new Promise((resolve, reject) => {
       request({ host: addressOf(2), port, agent, method, path, headers }, (response) => {
         if (response.statusCode !== 200) reject(new Error(`${method} ${path} got the status ${response.statusCode}`));
-        response.on('end', resolve).resume();
+        // Otherwise this program's own full collections would make the p99 of long replies.
+        response.on('data', ({ length }: Buffer) => collectBuffersAfter(length)).on('end', resolve);
       })
         .on('error', reject)
         .end(body);

@@ -1,3 +1,4 @@
+import { median } from '../ring/result.js';
 import type { Timing } from './row.js';
 
 /** The p99 of one caller, divided by its median. */
@@ -19,4 +20,10 @@ export function marksOf(point: Point, smaller?: Point): string[] {
     ...(tail > MAX_TAIL && point.count >= MIN_CALLS ? [`tail ${tail.toFixed(1)}`] : []),
     ...(growth > MAX_GROWTH ? [`cliff ${growth.toFixed(1)}`] : []),
   ];
+}
+
+/** The median of each figure of several runs at one size. */
+export function medianOf(runs: readonly Point[]): Point {
+  const of = (figure: keyof Point): number => median(runs.map((run) => run[figure]));
+  return { bytes: of('bytes'), count: of('count'), mean: of('mean'), p50: of('p50'), p99: of('p99') };
 }

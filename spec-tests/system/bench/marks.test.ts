@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { marksOf } from '../../../bench/calls/marks.js';
+import { marksOf, medianOf } from '../../../bench/calls/marks.js';
 
 describe('the marks in the table of calls', () => {
   const small = { bytes: 1000, count: 1000, mean: 100, p50: 100, p99: 500 };
@@ -8,6 +8,12 @@ describe('the marks in the table of calls', () => {
     expect(marksOf(small)).to.deep.equal([]);
     expect(marksOf({ ...small, p99: 680 })).to.deep.equal(['tail 6.8']);
     expect(marksOf({ ...small, p99: 680, count: 99 })).to.deep.equal([]);
+  });
+
+  it('ignore a minority of slow runs', () => {
+    const slow = { ...small, p99: 5000 };
+    expect(marksOf(medianOf([slow, small, small, slow, small]))).to.deep.equal([]);
+    expect(marksOf(medianOf([slow, small, slow, slow, small]))).to.deep.equal(['tail 50.0']);
   });
 
   it('scale the growth of the mean time to twice the bytes', () => {
