@@ -80,12 +80,13 @@ export function readEvent(bytes: Uint8Array): CpgEvent | CpgFragmentEvent | unde
   }
 }
 
-/** Whether `readFragment` can read the event. */
+/** @internal Whether `readFragment` can read the event. */
 export function isFragment(message: MessageView): boolean {
   const room = message.length - Size.PARTIAL_DELIVER_EVENT;
   return room >= 0 && message.i32(0) === ResponseId.PARTIAL_DELIVER_EVENT && message.u32(168) <= room;
 }
 
+/** @internal */
 export function readFragment(message: MessageView): CpgFragmentEvent {
   return {
     kind: 'fragment',
