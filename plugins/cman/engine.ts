@@ -127,7 +127,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       send,
       decide: (report) => uses.seat.decide(report),
       stateChanged: () => this.notify(eventPacket(Reason.STATE_CHANGE, Number(this.membership.isQuorate))),
-      isOutdated: (version, id) => this.catchUp.seen(version, id),
+      isOutdated: (node) => this.catchUp.seen(node),
       introduce: () => this.introduceAgain(() => undefined),
       end: (cause) => this.end(cause),
       nowUs,
@@ -166,7 +166,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     this.catchUp = new CatchUp({
       ...updating,
       retryMs: () => this.configuration.reloadRetryMs,
-      caughtUp: () => this.introduceAgain(() => this.membership.configurationFailed(false)),
+      caughtUp: () => this.introduceAgain(() => this.membership.configurationFailed(this.catchUp.isBehind)),
     });
     this.supervisor = new DiskSupervisor({
       nodeId,

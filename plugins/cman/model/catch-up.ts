@@ -14,12 +14,17 @@ export interface CatchUpDependencies extends UpdateDependencies {
 const ATTEMPTS_PER_FETCH = 10;
 
 /**
- * Brings a node to the newer configuration that other members run, from its own source or else from one of them. The node stays
- * inquorate until it has loaded that version, and has announced its votes.
+ * Brings a node to the newest version of the configuration that another member has announced.
+ *
+ * Invariant: it loads only a file that a member has run, and the node has no quorum until it runs that version and has announced its
+ * votes. The file is either fetched, or it is the node's own with that version and, if any is announced, digest. Any other is a draft, which all
+ * members would have to follow, so only a reload of all members loads it.
+ *
+ * No decision depends on time. A member may be unable to send its file, and 0.7.0 never does. The node then waits for the operator.
  */
 export class CatchUp {
-  /** The newest version seen on another node, and the nodes that have announced it. */
-  private wanted = { version: 0, holders: new Set<number>(), attempts: 0 };
+  /** The newest version seen on another node, and the digest of each node that has announced it. */
+  private wanted = { version: 0, holders: new Map<number, string>(), attempts: 0 };
   private isLoading = false;
   /** The last objection to a fetched file, which is logged once. */
   private objection = '';
@@ -31,9 +36,15 @@ export class CatchUp {
     this.retry = dependencies.clock.timer(() => this.load());
   }
 
-  seen(version: number, nodeId: number): void {
-    if (version > this.wanted.version) this.wanted = { version, holders: new Set(), attempts: 0 };
-    if (version === this.wanted.version) this.wanted.holders.add(nodeId);
+  get isBehind(): boolean {
+    return this.dependencies.inUse().version < this.wanted.version;
+  }
+
+  /** A member runs a newer version than this node. */
+  seen({ id, configuration: { version, digest } }: CmanNode): void {
+    if (version > this.wanted.version) this.wanted = { version, holders: new Map(), attempts: 0 };
+    if (version === this.wanted.version) this.wanted.holders.set(id, digest);
+    this.dependencies.membership.configurationFailed(true);
     this.load();
   }
 
@@ -46,7 +57,7 @@ export class CatchUp {
   }
 
   received(file: string): void {
-    if (this.dependencies.inUse().version >= this.wanted.version) return;
+    if (!this.isBehind) return;
     this.fetched = file;
     this.load();
   }
@@ -57,76 +68,59 @@ export class CatchUp {
 
   private load(): void {
     if (this.isLoading) return;
-    const { membership, read, inUse } = this.dependencies;
     const file = this.fetched;
     this.fetched = undefined;
     this.retry.stop();
-    // A reload of all members has brought it there.
-    if (inUse().version >= this.wanted.version) return this.caughtUp(false);
+    if (!this.isBehind) return this.dependencies.caughtUp();
     this.isLoading = true;
-    membership.configurationFailed(true);
-    read((next) => {
-      if (file !== undefined && this.refuses(next)) this.isBehind();
-      else if (typeof next === 'string' || next.version < this.wanted.version) this.isBehind();
-      // A later version in its own file is a draft that nobody has checked, and all other nodes would have to follow it.
-      else if (file === undefined && next.version > this.wanted.version && !this.isHeldByMinority) this.isBehind();
-      else if (file === undefined && this.prefersFetchTo(next)) this.isBehind();
-      else next.use((problem) => (problem === undefined ? this.caughtUp(file !== undefined) : this.isBehind()));
+    this.dependencies.read((next) => {
+      if (file !== undefined) this.logObjection(typeof next === 'string' ? next : next.refusal);
+      if (typeof next === 'string' || !this.mayLoad(next, file !== undefined)) return this.endAttempt();
+      next.use((problem) => {
+        if (problem === undefined && file !== undefined) this.logReplacement();
+        this.endAttempt();
+      });
     }, file);
   }
 
-  /**
-   * A few nodes have loaded the version while they were cut off, and have not passed their file on. Most members would then stay without
-   * quorum, which is worse than an unchecked file. All members have announced their versions by the second retry.
-   */
-  private get isHeldByMinority(): boolean {
-    const { holders, attempts } = this.wanted;
-    return attempts >= 2 && 2 * holders.size < this.dependencies.membership.nodes.memberIds.length;
+  private mayLoad({ version, digest, refusal }: Candidate, isFetched: boolean): boolean {
+    // A reload of all members may have come during the read.
+    if (!this.isBehind) return false;
+    if (isFetched) return refusal === undefined && version >= this.wanted.version;
+    const announced = [...this.wanted.holders.values()].filter((one) => one !== '');
+    const isDraft = announced.length > 0 && announced.every((one) => digestsDiffer(one, digest));
+    return version === this.wanted.version && !isDraft;
   }
 
-  /**
-   * Its own file has the members' version, but is another one. If theirs has not come by the second retry, they may be unable to send it,
-   * and a warning is better than a node without quorum.
-   */
-  private prefersFetchTo({ version, digest }: Candidate): boolean {
-    const differs = ({ configuration: other }: CmanNode): boolean =>
-      other.version === version && digestsDiffer(other.digest, digest);
-    return this.wanted.attempts < 2 && this.dependencies.membership.nodes.all.some(differs);
-  }
-
-  private refuses(next: Candidate | string): boolean {
-    const objection = typeof next === 'string' ? next : next.refusal;
-    if (objection === undefined) return false;
-    if (objection !== this.objection)
-      this.dependencies.log.log('error', `this node cannot take over the cluster's file: ${objection}`);
-    this.objection = objection;
-    return true;
-  }
-
-  private caughtUp(isFetched: boolean): void {
-    const { log, inUse } = this.dependencies;
-    if (isFetched)
-      log.log(
-        'notice',
-        `the members' version ${inUse().version} has replaced this node's file, which is kept with the suffix .previous`,
-      );
+  /** Even a successful attempt leaves the node behind if a newer version has been announced meanwhile. */
+  private endAttempt(): void {
+    const { log, link, membership, inUse, retryMs, caughtUp } = this.dependencies;
     this.isLoading = false;
-    this.dependencies.caughtUp();
-  }
-
-  private isBehind(): void {
-    const { log, link, membership, inUse, retryMs } = this.dependencies;
+    if (!this.isBehind) return caughtUp();
     const { version, holders } = this.wanted;
     const attempt = this.wanted.attempts++;
-    this.isLoading = false;
     // The first attempt has only asked for the file.
     if (attempt === 1) {
-      const advice = `copy that file to this node, which has version ${inUse().version}`;
+      const advice = `copy that file to this node, which has version ${inUse().version}, or give all nodes a later one and run "chorale reload"`;
       log.log('error', `the cluster has version ${version} of the configuration: ${advice}`);
     }
-    const members = [...holders].filter((id) => membership.nodes.memberIds.includes(id));
+    const members = membership.nodes.memberIds.filter((id) => holders.has(id));
     if (attempt % ATTEMPTS_PER_FETCH === 0 && members.length > 0)
       link.send(Uint8Array.of(Notice.FETCH), members[(attempt / ATTEMPTS_PER_FETCH) % members.length]);
     this.retry.start(retryMs());
+  }
+
+  private logObjection(objection: string | undefined): void {
+    if (objection === undefined || objection === this.objection) return;
+    this.objection = objection;
+    this.dependencies.log.log('error', `this node cannot take over the cluster's file: ${objection}`);
+  }
+
+  private logReplacement(): void {
+    const { log, inUse } = this.dependencies;
+    log.log(
+      'notice',
+      `the members' version ${inUse().version} has replaced this node's file, which is kept with the suffix .previous`,
+    );
   }
 }

@@ -15,7 +15,7 @@ export interface MembershipListener {
   /** Notifies clients of a state change. */
   stateChanged(): void;
   /** Another node has a newer configuration. */
-  isOutdated(version: number, nodeId: number): void;
+  isOutdated(newer: CmanNode): void;
   /** Announces this node's votes and version again. */
   introduce(): void;
   /** Stops the daemon. */
@@ -183,8 +183,7 @@ export class Membership {
 
   private admit(node: CmanNode, transition: Transition): void {
     node.configuration = { version: transition.configVersion, digest: transition.configDigest };
-    if (transition.configVersion > this.configuration.version)
-      this.listener.isOutdated(transition.configVersion, node.id);
+    if (transition.configVersion > this.configuration.version) this.listener.isOutdated(node);
     node.isDirty = transition.isDirty;
     if (this.configuration.refusesDirty && this.isRefused(node, transition)) return;
     const { fencing } = node;

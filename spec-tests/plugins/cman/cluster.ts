@@ -30,6 +30,8 @@ export class StubDaemon {
   isReadable = true;
   /** Reading takes for ever. */
   isSilent = false;
+  /** Runs the end of a reload, which a test may delay. */
+  finishReload = (finish: () => void): void => finish();
   private order: ReloadOrder | undefined;
 
   constructor(
@@ -56,10 +58,11 @@ export class StubDaemon {
       end: (reason) => void this.ended.push(reason),
       readConfiguration: (done) => {
         const { written, isReadable, isSilent } = this;
-        const use = (used: () => void): void => {
-          this.keys = written;
-          used();
-        };
+        const use = (used: () => void): void =>
+          this.finishReload(() => {
+            this.keys = written;
+            used();
+          });
         const next = { get: (key: string) => written[key], keys: (prefix: string) => keysOf(written, prefix), use };
         if (!isSilent) queueMicrotask(() => done(isReadable ? next : 'there is a typing mistake'));
       },

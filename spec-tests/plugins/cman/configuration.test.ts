@@ -81,6 +81,32 @@ describe('cman: its configuration', () => {
     expect(await versions(cluster)).to.deep.equal([2, 2, 2]);
   });
 
+  it('a node that meets a still newer version while it loads one may not serve until it has that too', async () => {
+    const cluster = await CmanCluster.formed([1, 2, 3]);
+    const { simulated } = cluster;
+    const reloadWithout3 = async (version: number): Promise<void> => {
+      simulated.partition([1, 2], [3]);
+      await simulated.formed(1, 2);
+      for (const id of [1, 2]) write(cluster, id, { 'totem.config_version': version });
+      await cluster.settled(cluster.client(1).reload());
+      simulated.partition();
+      await simulated.formed(1, 2, 3);
+    };
+    const delayed: (() => void)[] = [];
+    cluster.daemons.get(3)!.finishReload = (finish) => void delayed.push(finish);
+    write(cluster, 3, { 'totem.config_version': 2 });
+    await reloadWithout3(2);
+    await reloadWithout3(3);
+    delayed.shift()!();
+    await simulated.run(100);
+    expect([await versions(cluster), cluster.isQuorate(3)]).to.deep.equal([[3, 3, 2], false]);
+    write(cluster, 3, { 'totem.config_version': 3 });
+    await simulated.run(1100);
+    delayed.shift()!();
+    await simulated.run(100);
+    expect([await versions(cluster), cluster.isQuorate(3)]).to.deep.equal([[3, 3, 3], true]);
+  });
+
   for (const outdated of [1, 5]) {
     it(`a node that starts with the cluster's version joins, although node ${outdated} has missed the reload`, async () => {
       const all = [1, 2, 3, 4, 5];

@@ -46,8 +46,8 @@ describe('a pushed cluster.conf', () => {
     for (const id of cluster.nodeIds) cluster.machine(id).configuration = id === 3 ? draft : text;
     await cluster.settled(cluster.daemon(1).reload());
     cluster.partition();
-    await cluster.until(() => versionOf(3) === 2 && isQuorate(3), 'the new version');
-    await cluster.run(500);
+    await cluster.formed(1, 2, 3);
+    await cluster.run(5000);
   }
 
   it('replaces the file of every node, also after an edit in place', async () => {
@@ -207,12 +207,30 @@ describe('a pushed cluster.conf', () => {
     await expectEverywhere(fileOf(2), 2);
   });
 
-  it('leaves that draft in use if it cannot be fetched', async () => {
+  it('keeps that node without quorum if it cannot be fetched, until the operator copies it', async () => {
     const open = (version: number, alias = ''): string => fileOf(version, alias, '<totem token="1000"/>');
     await form(open(1));
     await cutOffWithDraft(open(2, 'draft'), open(2));
-    expect(cluster.machine(3).configuration).to.equal(open(2, 'draft'));
-    expect(warningsOn(1).join()).to.match(/version 2 .* on n3 differs/);
+    expect([versionOf(3), isQuorate(3)]).to.deep.equal([1, false]);
+    cluster.machine(3).configuration = open(2);
+    await cluster.run(1000);
+    await expectEverywhere(open(2), 2);
+  });
+
+  it('is loaded only by a reload if it is later than the version that a cut-off node has loaded', async () => {
+    await form();
+    cluster.partition([1, 2], [3]);
+    await cluster.formed(3);
+    cluster.machine(3).configuration = fileOf(2);
+    await cluster.settled(cluster.daemon(3).reload());
+    for (const id of cluster.nodeIds) cluster.machine(id).configuration = fileOf(3);
+    cluster.partition();
+    await cluster.formed(1, 2, 3);
+    await cluster.run(15_000);
+    expect(cluster.nodeIds.map(versionOf)).to.deep.equal([1, 1, 2]);
+    await cluster.settled(cluster.daemon(1).reload());
+    await cluster.run(1000);
+    await expectEverywhere(fileOf(3), 3);
   });
 
   it('is neither sent nor fetched over a ring that anyone can read and forge', async () => {
