@@ -24,6 +24,7 @@ export { sortedJson } from '../base/sorted-json.js';
 export { hashOfText, hashPairOf } from '../base/text-hash.js';
 export { oneStep } from '../base/turns.js';
 export type { LiveVoting, Voting, VotingDevice } from '../base/voting.js';
+export { withoutUnknownValues } from '../daemon/config/cluster-conf/unknown-values.js';
 export { withCallerStack } from '../client/ais/library.js';
 export type { ChangeSource } from '../client/command/change-source.js';
 export { MAX_CHANGES, boundedLines, reversalOf } from '../client/protocol/change-history.js';

@@ -1,4 +1,4 @@
-import { hashOfText, sortedJson, withoutPasswords } from 'chorale/sdk/internal';
+import { hashOfText, sortedJson, withoutPasswords, withoutUnknownValues } from 'chorale/sdk/internal';
 import {
   CLUSTER_DOCUMENT_KEY,
   clusterIdOf,
@@ -28,11 +28,14 @@ export function documentOf(view: Keys): ClusterElement {
   return [name, attributes, named];
 }
 
-/** Tells two cluster.conf files apart; empty for another format. It is multicast and recorded, so it covers no password. */
+/**
+ * Tells two cluster.conf files apart; empty for another format. It is multicast, also on a ring without a key, where an eavesdropper
+ * could test guesses against it. So it covers no value that may be a secret.
+ */
 export function digestOf(view: Keys): string {
   const written = view.get(CLUSTER_DOCUMENT_KEY);
   if (typeof written !== 'string') return '';
-  const [, attributes, children] = parseClusterDocument(withoutPasswords(written));
+  const [, attributes, children] = withoutUnknownValues(parseClusterDocument(withoutPasswords(written)));
   const shared = children.filter(([element]) => !OF_HOST.includes(element));
   return hashOfText(new TextDecoder().decode(sortedJson([attributes, shared], ['keyfile', 'nodename'])));
 }

@@ -4,7 +4,7 @@ import { CmanCluster } from './cluster.js';
 import { NodeState } from '../../../plugins/cman/index.js';
 import { Fields } from '../../../plugins/cman/libcman/fields.js';
 import { Command, Reason } from '../../../plugins/cman/libcman/protocol.js';
-import { documentOf } from '../../../plugins/cman/model/document-of.js';
+import { digestOf, documentOf } from '../../../plugins/cman/model/document-of.js';
 
 const DOCUMENT = (attributes: object, cman: object, nodes: readonly object[]): string =>
   JSON.stringify([
@@ -105,6 +105,23 @@ describe('cman: its configuration', () => {
     delayed.shift()!();
     await simulated.run(100);
     expect([await versions(cluster), cluster.isQuorate(3)]).to.deep.equal([[3, 3, 3], true]);
+  });
+
+  it('has a digest that covers the values of known attributes only, because any other may be a secret', () => {
+    const digestWith = (device: object, cman: object = {}, own: object = {}, fs: object = {}): string => {
+      const children = [
+        ['cman', cman, []],
+        ['fencedevices', {}, [['fencedevice', { name: 'a', agent: 'b', ...device }, []]]],
+        ['rm', {}, [['service', { name: 'db' }, [['fs', fs, []]]]]],
+        ['backup', own, []],
+      ];
+      return digestOf({ get: () => JSON.stringify(['cluster', {}, children]), keys: () => [] });
+    };
+    const withSecret = (pin: string): string => digestWith({ pin }, { pin }, { pin, name: pin }, { pin });
+    expect(withSecret('1234')).to.equal(withSecret('5678'));
+    const others = [{ pin: '1234' }, { agent: 'c' }, {}].map((device) => digestWith(device));
+    others.push(...['/a', '/b'].map((mountpoint) => digestWith({}, {}, {}, { mountpoint })));
+    expect(new Set(others).size).to.equal(others.length);
   });
 
   for (const outdated of [1, 5]) {
