@@ -15,6 +15,8 @@ export interface Logger {
   logOfHandler?(severity: Severity, text: string): void;
   /** @internal Overrides this subsystem's `debug` setting until the log is next configured. */
   setDebug?(isOn: boolean): void;
+  /** @internal The operator's name of a node, for the texts of log lines and warnings: see `withName`. */
+  nameOf?(nodeId: number): string | undefined;
 }
 
 /** Gives each subsystem its logger, by Corosync's subsystem name in capitals. */

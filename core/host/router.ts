@@ -6,6 +6,7 @@ import { RateLimit } from '../base/log-limits.js';
 import { levelOf, type Feature } from '../base/features.js';
 import type { Logger } from '../base/logger.js';
 import { MessageView } from '../base/message-view.js';
+import { withName } from '../base/node-list.js';
 import {
   Guarantee,
   type Configuration,
@@ -268,7 +269,7 @@ export class Router {
     this.counters.unknownFunction++;
     this.warn(`fn ${id} ${sender}`, () => {
       const has = `${name} of this node has functions 0 to ${functions - 1}`;
-      return `node ${sender} sent message ${fn} of service ${name}: ignored (${has}; is that node newer?)`;
+      return `node ${withName(sender, this.log)} sent message ${fn} of service ${name}: ignored (${has}; is that node newer?)`;
     });
   }
 
@@ -276,7 +277,7 @@ export class Router {
   malformed({ id, name }: MessageTarget, fn: number, sender: number, error: Error): void {
     this.counters.malformed++;
     this.warn(`malformed ${id} ${fn} ${sender}`, () => {
-      return `node ${sender} sent a malformed message ${fn} of service ${name}, dropped: ${error.message}`;
+      return `node ${withName(sender, this.log)} sent a malformed message ${fn} of service ${name}, dropped: ${error.message}`;
     });
   }
 
@@ -288,7 +289,7 @@ export class Router {
 
   private badHeader(sender: number, what: string): void {
     this.counters.badHeader++;
-    this.warn(`header ${sender}`, () => `message from node ${sender} dropped: ${what}`);
+    this.warn(`header ${sender}`, () => `message from node ${withName(sender, this.log)} dropped: ${what}`);
   }
 }
 

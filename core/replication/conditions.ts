@@ -43,12 +43,12 @@ export const REPLICATION = defineConditions({
   },
   'durable-state-damaged': {
     severity: 'warning',
-    text: 'the stored state of service {name} on node {nodeId} is damaged: {damage}; check the disk',
+    text: 'the stored state of service {name} on node {node} is damaged: {damage}; check the disk',
     notes: 'The node fetches it from the others.',
   },
   'durable-disk-failing': {
     severity: 'warning',
-    text: 'the disk of service {name} on node {nodeId} is {state}, so the node does not count towards commits; free space or check the disk',
+    text: 'the disk of service {name} on node {node} is {state}, so the node does not count towards commits; free space or check the disk',
     notes: 'The node [serves from memory](data/durable-state.md#a-lost-damaged-full-or-slow-disk).',
   },
   'durable-member-not-counting': {
@@ -60,7 +60,7 @@ export const REPLICATION = defineConditions({
   },
   'durable-disk-nearly-full': {
     severity: 'warning',
-    text: 'the state of service {name} nearly fills the disk of node {nodeId}; delete data or add space',
+    text: 'the state of service {name} nearly fills the disk of node {node}; delete data or add space',
     notes: 'Additions will be [refused](data/durable-state.md#a-state-that-fills-the-disks).',
   },
   'memory-state-unavailable': {

@@ -1,4 +1,4 @@
-import { nodeList } from '../base/node-list.js';
+import { nodeList, withName } from '../base/node-list.js';
 import { sameRing } from '../base/ring.js';
 import type { Steps, TurnQueue } from '../base/turns.js';
 import type { DepartureAnswer } from '../host/contract/departure.js';
@@ -80,7 +80,7 @@ export class Join<S> {
       return;
     }
     if (haveOldStates) this.copying.add(this.listOldBlocks());
-    const details = `, from node ${roles.donor} to node ${nodeId}; its requests on this node wait until that is done`;
+    const details = `, from node ${withName(roles.donor, context.log)} to node ${withName(nodeId, context.log)}; its requests on this node wait until that is done`;
     this.log = new TransferLog(context, engine.name, details);
   }
 
@@ -106,7 +106,11 @@ export class Join<S> {
     const progress = [...this.reports.values()].reduce((sum, { bytes }) => sum + bytes, 0);
     const answer = { catchingUp: [...this.joiners], progress };
     if (holders.some(remains)) return answer;
-    return { ...answer, obstacle: `its state is still being transferred from ${nodeList(holders)}`, losesState: true };
+    return {
+      ...answer,
+      obstacle: `its state is still being transferred from ${nodeList(holders, this.options.context.log)}`,
+      losesState: true,
+    };
   }
 
   receive(chunk: Chunk, sender: number): void {
@@ -165,7 +169,7 @@ export class Join<S> {
     const { context, engine, expiries, result, roles } = this.options;
     context.log.log(
       'notice',
-      `Service ${engine.name} on node ${context.nodeId} sends its state to ${nodeList(roles.joiners)}`,
+      `Service ${engine.name} on node ${withName(context.nodeId, context.log)} sends its state to ${nodeList(roles.joiners, context.log)}`,
     );
     yield* source.copy(engine, result.generation, expiries.stableRecords(this.beganAt));
     this.proceed();
@@ -200,6 +204,7 @@ export class Join<S> {
       link: this.link,
       clock: context.clock,
       turns: turnsOf(context),
+      names: context.log,
       donor: roles.donor,
       joiners: roles.joiners.length,
       load: (record, isDeadline) => {

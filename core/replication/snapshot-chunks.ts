@@ -1,6 +1,7 @@
 import { concat } from '../base/bytes.js';
 import { messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
+import { withName, type NodeNames } from '../base/node-list.js';
 import type { RingId } from '../base/ring.js';
 import { Chunk } from './messages.proto.js';
 import { blocksOf, encoded, type SnapshotRecord } from './snapshot-blocks.js';
@@ -19,12 +20,14 @@ export function encodeChunk({ representative, seq }: RingId, content: Partial<Ch
 }
 
 /** Runs `load`, and names the sender of the record in its error. */
-export function loadFrom(sender: number, load: () => void): void {
+export function loadFrom(sender: number, names: NodeNames, load: () => void): void {
   try {
     load();
   } catch (error) {
     rethrowViolation(error);
-    throw new Error(`node ${sender} sent state that cannot be loaded: ${messageOf(error)}`, { cause: error });
+    throw new Error(`node ${withName(sender, names)} sent state that cannot be loaded: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
 }
 

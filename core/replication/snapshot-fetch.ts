@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../base/clock.js';
+import type { NodeNames } from '../base/node-list.js';
 import type { Steps, TurnQueue, Turns } from '../base/turns.js';
 import type { JoinLink } from './join-link.js';
 import { Chunk, type Piece } from './messages.proto.js';
@@ -28,6 +29,7 @@ export interface FetchOptions {
   readonly link: JoinLink;
   readonly clock: Clock;
   readonly turns: Turns;
+  readonly names: NodeNames;
   readonly donor: number;
   readonly joiners: number;
   load(record: Uint8Array, isDeadline: boolean): void;
@@ -102,7 +104,7 @@ export class SnapshotFetch {
     const { options } = this;
     if (chunk.reused !== undefined) yield* options.reuse(chunk.reused);
     for (const record of wholeRecords(chunk, this.cut)) {
-      loadFrom(options.donor, () => options.load(record, chunk.deadlines));
+      loadFrom(options.donor, options.names, () => options.load(record, chunk.deadlines));
       yield;
     }
     this.loaded++;

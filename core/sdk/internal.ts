@@ -18,6 +18,7 @@ export {
   voterCountOf,
 } from '../base/quorum-overlap.js';
 export type { Overlap, QuorumBasis } from '../base/quorum-overlap.js';
+export { withName, withNames, type NodeNames } from '../base/node-list.js';
 export { withoutPasswords } from '../base/passwords.js';
 export type { RecoveryPlan } from '../base/recovery-plan.js';
 export { sortedJson } from '../base/sorted-json.js';

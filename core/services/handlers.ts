@@ -2,6 +2,7 @@ import { CsErrorCode } from '../base/errors.js';
 import { isPowerOfTwo } from '../base/log-limits.js';
 import type { Logger } from '../base/logger.js';
 import { MalformedMessage, type MessageView } from '../base/message-view.js';
+import { withName } from '../base/node-list.js';
 import type { Client, RequestHandler } from '../host/contract/client-handling.js';
 import type { MessageReceiver } from '../base/ring.js';
 import { response } from '../client/protocol/packet.js';
@@ -13,7 +14,7 @@ import { response } from '../client/protocol/packet.js';
 export class Refusals {
   count = 0;
 
-  constructor(private readonly logger: Logger) {}
+  constructor(readonly logger: Logger) {}
 
   note(what: string): void {
     if (isPowerOfTwo(++this.count)) this.logger.log('warning', `${what} (ignored; ${this.count} such so far)`);
@@ -27,14 +28,16 @@ export type RingHandler = readonly [minimum: number, handle: MessageReceiver];
 export function ringHandlers(refusals: Refusals, handlers: readonly RingHandler[]): MessageReceiver[] {
   return handlers.map(([minimum, handle], fn) => (message, sender) => {
     if (message.length < minimum) {
-      refusals.note(`message ${fn} from node ${sender} has ${message.length} bytes, the minimum is ${minimum}`);
+      refusals.note(
+        `message ${fn} from node ${withName(sender, refusals.logger)} has ${message.length} bytes, the minimum is ${minimum}`,
+      );
       return;
     }
     try {
       handle(message, sender);
     } catch (thrown) {
       if (!(thrown instanceof MalformedMessage)) throw thrown;
-      refusals.note(`message ${fn} from node ${sender} is malformed: ${thrown.message}`);
+      refusals.note(`message ${fn} from node ${withName(sender, refusals.logger)} is malformed: ${thrown.message}`);
     }
   });
 }

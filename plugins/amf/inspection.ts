@@ -8,7 +8,7 @@ import {
   type AgentMetadata,
   type ResourceAgent,
 } from 'chorale/sdk/agents';
-import { readAgentMetadata } from 'chorale/sdk/internal';
+import { readAgentMetadata, withName } from 'chorale/sdk/internal';
 import type { Clock, Files, PluginContext, Processes, ReplyTo, Timer } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { CorosyncConf } from './corosync-conf.js';
@@ -107,7 +107,13 @@ export class Inspection {
   private await(to: ReplyTo): void {
     const timer = this.context.clock.timer(() => {
       const silent = pending.members.filter((node) => !pending.answers.has(node));
-      this.finish(pending, new SaError('ERR_TIMEOUT', `node ${silent[0]} has not checked the agents: see its log`));
+      this.finish(
+        pending,
+        new SaError(
+          'ERR_TIMEOUT',
+          `node ${withName(silent[0], this.context.log)} has not checked the agents: see its log`,
+        ),
+      );
     });
     const pending: Pending = { ...to, members: this.dependencies.members(), answers: new Map(), timer };
     this.pending.add(pending);

@@ -24,6 +24,7 @@ import {
   type Timer,
 } from 'chorale/sdk/engine';
 import { SERVICE_IDS, responseMessage, type MessageView } from 'chorale/sdk/library';
+import { withName } from 'chorale/sdk/internal';
 import { serveCcs } from './ccs/server.js';
 import { CMAN } from './conditions.js';
 import { hasBit, setBit } from './libcman/fields.js';
@@ -429,7 +430,8 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
         return;
       }
       case Notice.KILL_NODE:
-        if (message.u32(at + 4) === this.context.nodeId) this.end(`node ${sender} has killed this node`);
+        if (message.u32(at + 4) === this.context.nodeId)
+          this.end(`node ${withName(sender, this.context.log)} has killed this node`);
         return;
       case Notice.LEAVE:
         membership.leaves(sender, message.u16(at + 2));

@@ -103,17 +103,17 @@ export const MEMBERSHIP = defineConditions({
   },
   'node-flapping': {
     severity: 'warning',
-    text: 'node {nodeId} waits because it lost its lease twice within a minute, and rejoins after {seconds} s more without a fault; check its network and its CPU time',
+    text: 'node {node} waits because it lost its lease twice within a minute, and rejoins after {seconds} s more without a fault; check its network and its CPU time',
     notes: 'See [flapping nodes](network/leases.md#a-flapping-node-waits). A restart of its daemon ends ' + 'the wait.',
   },
   'merge-failing': {
     severity: 'warning',
-    text: 'the merge with node {nodeId} waits because it keeps failing, for {seconds} s or until a path is repaired; run chorale doctor on both sides',
+    text: 'the merge with node {node} waits because it keeps failing, for {seconds} s or until a path is repaired; run chorale doctor on both sides',
     notes: 'Two nodes of the two rings do not reach each other in both directions.',
   },
   'node-too-old': {
     severity: 'warning',
-    text: 'node {nodeId} was stopped, because it runs a release before 0.7.0: upgrade it to 0.7.0 or later, and start it again',
+    text: 'node {node} was stopped, because it runs a release before 0.7.0: upgrade it to 0.7.0 or later, and start it again',
     notes:
       'See [releases before 0.7.0](cluster/old-releases.md). The warning lasts an hour, or until the node returns.',
   },
@@ -183,12 +183,12 @@ export const NODE = defineConditions({
   },
   'service-id-shared': {
     severity: 'critical',
-    text: 'service {name} has id {id} on node {nodeId}, like {others}; they share no calls and no state, and no node can run both: {remedy}',
+    text: 'service {name} has id {id} on node {node}, like {others}; they share no calls and no state, and no node can run both: {remedy}',
     notes: 'See [two services with one id](service-ids.md#two-services-with-one-id).',
   },
   'service-id-differs': {
     severity: 'critical',
-    text: 'service {name} has id {id} on node {nodeId}, but {others}; these copies share no calls and no state: use one id on all nodes',
+    text: 'service {name} has id {id} on node {node}, but {others}; these copies share no calls and no state: use one id on all nodes',
     notes: 'Each group of nodes runs it alone.',
   },
   'restart-pending': {
@@ -299,7 +299,7 @@ export const NETWORK = defineConditions({
   },
   'node-slow': {
     severity: 'warning',
-    text: 'node {nodeId} delays the token: its daemon is stalled {share} of the time; check its CPU time, priority and swapping',
+    text: 'node {node} delays the token: its daemon is stalled {share} of the time; check its CPU time, priority and swapping',
     notes: 'A plugin that blocks the daemon has the same effect, and the log names it.',
   },
   'link-down': {
@@ -309,7 +309,7 @@ export const NETWORK = defineConditions({
   },
   'lease-too-short': {
     severity: 'warning',
-    text: 'the round trip to node {nodeId} is {roundTripMs} ms, too long for leases of {leaseMs} ms: write host_timeout: {neededMs} in the totem section',
+    text: 'the round trip to node {node} is {roundTripMs} ms, too long for leases of {leaseMs} ms: write host_timeout: {neededMs} in the totem section',
     notes: 'Above a third of the lease, one lost packet can exclude a node.',
   },
   'frames-retransmitted': {

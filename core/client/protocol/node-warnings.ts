@@ -1,5 +1,6 @@
 import { bySeverity, type Condition } from '../../base/conditions.js';
 import { duration } from '../../base/duration.js';
+import { namesIn, withNames } from '../../base/node-list.js';
 import { conditionsIn } from './condition-views.js';
 import { MEMBERSHIP, NETWORK, NODE, WORKLOADS } from './node-conditions.js';
 import { MAX_CONTINUOUS_GATHER } from './node-status.js';
@@ -10,10 +11,6 @@ const SLOW_ROTATION = 0.25;
 /** A membership change is reported for this long. */
 const RECENT_MS = 60_000;
 const MAX_LISTED_PATHS = 8;
-/** "node 1" or "nodes 1, 2 and 3", but neither a command's argument nor the start of a name or an address. */
-const NODE_IDS = /(?<![\w-]|fence )nodes? \d+(?:(?:, | and | or )\d+)*(?![\w-]|[.:]\w)/;
-/** Quotations have the operator's own names and commands, which must stay as they are. */
-const QUOTATION_OR_IDS = new RegExp(`"[^"]*"|${NODE_IDS.source}`, 'g');
 
 /** A condition, and the service that reports it, unless the node itself does. */
 export type NodeCondition = Condition & { readonly service?: string };
@@ -23,7 +20,7 @@ export function conditionsOf(overview: Overview): NodeCondition[] {
   const ofPlugins = overview.plugins.flatMap((view) =>
     conditionsIn(view).map((one) => ({ ...one, service: view.service })),
   );
-  const all: NodeCondition[] = bySeverity([
+  return bySeverity<NodeCondition>([
     ...ofPlugins.filter(({ code }) => code in WORKLOADS.rows),
     ...stateWarnings(overview),
     ...parentWarnings(overview),
@@ -42,25 +39,19 @@ export function conditionsOf(overview: Overview): NodeCondition[] {
     ...ofPlugins.filter(({ code }) => !(code in WORKLOADS.rows)),
     ...clientWarnings(overview),
   ]);
-  const named = (text: string): string => withNodeNames(text, overview.nodes);
-  return all.map((one) => ({ ...one, text: named(one.text), ...(one.follows && { follows: named(one.follows) }) }));
-}
-
-/** Most sources of a condition know only node ids. This adds the operator's names, as in "node 2 (db2)". */
-function withNodeNames(text: string, nodes: Overview['nodes']): string {
-  const named = (id: string, rest: string): string => {
-    const name = nodes.find(({ nodeId }) => `${nodeId}` === id)?.name;
-    // A number that is some node's name may not be an id at all.
-    return !name || rest.startsWith(` (${name})`) || nodes.some((node) => node.name === id) ? id : `${id} (${name})`;
-  };
-  return text.replace(QUOTATION_OR_IDS, (found, at: number) =>
-    found.startsWith('"') ? found : found.replace(/\d+/g, (id) => named(id, text.slice(at + found.length))),
-  );
 }
 
 /** The texts of `conditionsOf`. */
 export function warningsOf(overview: Overview): string[] {
   return conditionsOf(overview).map(({ text }) => text);
+}
+
+/** As in "1 (db1), 2 (db2)". */
+function named({ nodes }: Overview, ...ids: readonly number[]): string {
+  return withNames(
+    ids,
+    namesIn(() => nodes),
+  );
 }
 
 function stateWarnings({ status, continuousGather, storeFailure }: Overview): Condition[] {
@@ -121,7 +112,7 @@ function packetWarnings(overview: Overview): Condition[] {
   const warnings: Condition[] = [];
   const undecryptable = nodesWithAnotherKey(overview);
   if (undecryptable.length > 0) {
-    const ids = undecryptable.map(({ nodeId }) => nodeId).join(', ');
+    const ids = named(overview, ...undecryptable.map(({ nodeId }) => nodeId));
     warnings.push(MEMBERSHIP.raise('packets-undecryptable', { nodes: ids }));
   }
   const isListed = (address: string): boolean => overview.nodes.some(({ addresses }) => addresses.includes(address));
@@ -131,7 +122,7 @@ function packetWarnings(overview: Overview): Condition[] {
     warnings.push(MEMBERSHIP.raise('packets-unlisted', { addresses: unlisted.join(', ') }));
   }
   if (keys !== undefined && keys.stalledBy.length > 0) {
-    warnings.push(MEMBERSHIP.raise('key-rotation-stalled', { nodes: keys.stalledBy.join(', ') }));
+    warnings.push(MEMBERSHIP.raise('key-rotation-stalled', { nodes: named(overview, ...keys.stalledBy) }));
   }
   return warnings;
 }
@@ -153,8 +144,12 @@ function healthWarnings(overview: Overview): Condition[] {
       .sort((a, b) => a.from - b.from || a.to - b.to)
       .map(({ from, to, loss, via }) => {
         const detail =
-          state === 'lossy' ? ` with ${percent(loss)} loss` : via === undefined ? '' : ` through node ${via}`;
-        return `from node ${from} to node ${to}${detail}`;
+          state === 'lossy'
+            ? ` with ${percent(loss)} loss`
+            : via === undefined
+              ? ''
+              : ` through node ${named(overview, via)}`;
+        return `from node ${named(overview, from)} to node ${named(overview, to)}${detail}`;
       });
     const more = all.length > MAX_LISTED_PATHS ? ` and ${all.length - MAX_LISTED_PATHS} more` : '';
     return all.length === 0 ? [] : [raise(all.slice(0, MAX_LISTED_PATHS).join(', ') + more)];
@@ -162,15 +157,17 @@ function healthWarnings(overview: Overview): Condition[] {
   return [
     ...waitingNodes(overview).map(({ nodeId, waitMs, reason }) =>
       reason === 'flapping'
-        ? MEMBERSHIP.raise('node-flapping', { nodeId, seconds: Math.ceil(waitMs / 1000) })
-        : MEMBERSHIP.raise('merge-failing', { nodeId, seconds: Math.ceil(waitMs / 1000) }),
+        ? MEMBERSHIP.raise('node-flapping', { node: named(overview, nodeId), seconds: Math.ceil(waitMs / 1000) })
+        : MEMBERSHIP.raise('merge-failing', { node: named(overview, nodeId), seconds: Math.ceil(waitMs / 1000) }),
     ),
     ...ofPaths('broken', (paths) => NETWORK.raise('path-broken', { paths })),
     ...ofPaths('relayed', (paths) => NETWORK.raise('path-relayed', { paths })),
     ...ofPaths('lossy', (paths) => NETWORK.raise('path-lossy', { paths })),
     ...nodes
       .filter(({ slow }) => slow)
-      .map(({ nodeId, stalled }) => NETWORK.raise('node-slow', { nodeId, share: percent(stalled) })),
+      .map(({ nodeId, stalled }) =>
+        NETWORK.raise('node-slow', { node: named(overview, nodeId), share: percent(stalled) }),
+      ),
   ];
 }
 
@@ -183,19 +180,19 @@ function memberWarnings(overview: Overview): Condition[] {
   const unlisted = nodes.filter(({ member, addresses }) => member && addresses.length === 0);
   const warnings: Condition[] = [];
   if (missing.length > 0 && status.ringId !== undefined && !running.includes(status.nodeId)) {
-    warnings.push(MEMBERSHIP.raise('node-absent', { nodes: missing.join(', ') }));
+    warnings.push(MEMBERSHIP.raise('node-absent', { nodes: named(overview, ...missing) }));
   }
   if (unlisted.length > 0) {
-    const ids = unlisted.map(({ nodeId }) => nodeId).join(', ');
+    const ids = named(overview, ...unlisted.map(({ nodeId }) => nodeId));
     warnings.push(MEMBERSHIP.raise('node-unlisted', { nodes: ids }));
   }
   if (lastChange !== undefined && lastChange.count > 1 && nowMs - lastChange.timeMs < RECENT_MS) {
     const { joined, left, timeMs, departures } = lastChange;
     const lost = left.filter((id) => !departures.some(({ nodeId, removed }) => nodeId === id && removed));
     const time = duration(nowMs - timeMs);
-    if (lost.length > 0) warnings.push(MEMBERSHIP.raise('node-left', { nodes: lost.join(', '), time }));
+    if (lost.length > 0) warnings.push(MEMBERSHIP.raise('node-left', { nodes: named(overview, ...lost), time }));
     else if (joined.length + left.length === 0 && mayHaveTimedOut(overview)) {
-      const back = departures.map(({ nodeId }) => nodeId).join(', ');
+      const back = named(overview, ...departures.map(({ nodeId }) => nodeId));
       warnings.push(
         back
           ? MEMBERSHIP.raise('node-rejoined', { nodes: back, time })
@@ -219,7 +216,8 @@ function mayHaveTimedOut({ status, changeTookMs, changeSyncMs = 0, tokenTimeoutM
 }
 
 /** A link that is down while others work would otherwise go unnoticed until the last one fails. */
-function linkWarnings({ links, nodes }: Overview): Condition[] {
+function linkWarnings(overview: Overview): Condition[] {
+  const { links, nodes } = overview;
   // The links to a node that has left time out one after the other.
   const isReached = (nodeId: number): boolean =>
     nodes.some((node) => node.nodeId === nodeId && node.member) &&
@@ -227,7 +225,7 @@ function linkWarnings({ links, nodes }: Overview): Condition[] {
   return links.flatMap(({ link, hosts }) => {
     const lost = hosts.filter(({ nodeId, up }) => !up && isReached(nodeId)).map(({ nodeId }) => nodeId);
     if (lost.length === 0) return [];
-    return [NETWORK.raise('link-down', { link, nodes: lost.join(', ') })];
+    return [NETWORK.raise('link-down', { link, nodes: named(overview, ...lost) })];
   });
 }
 
@@ -247,18 +245,27 @@ function networkWarnings(overview: Overview): Condition[] {
 }
 
 /** A round trip above a third of the timeout leaves no time to repeat a lost request. */
-function leaseWarnings({ failover }: Overview): Condition[] {
+function leaseWarnings(overview: Overview): Condition[] {
+  const { failover } = overview;
   if (failover === undefined || failover.leaseMs === 0) return [];
   const { leaseMs, members } = failover;
   const slowestMs = Math.max(0, ...members.map(({ roundTripMs = 0 }) => roundTripMs));
   if (3 * slowestMs <= leaseMs) return [];
   const { nodeId } = members.find(({ roundTripMs }) => roundTripMs === slowestMs)!;
   const neededMs = Math.ceil((4 * slowestMs) / 100) * 100;
-  return [NETWORK.raise('lease-too-short', { nodeId, roundTripMs: Math.round(slowestMs), leaseMs, neededMs })];
+  return [
+    NETWORK.raise('lease-too-short', {
+      node: named(overview, nodeId),
+      roundTripMs: Math.round(slowestMs),
+      leaseMs,
+      neededMs,
+    }),
+  ];
 }
 
 /** A cluster with Corosync's file may have Corosync's firewall rules too, so only `chorale doctor` reports its TCP ports. */
-function detectionWarnings({ failover, nodes, lastChange, nowMs }: Overview): Condition[] {
+function detectionWarnings(overview: Overview): Condition[] {
+  const { failover, nodes, lastChange, nowMs } = overview;
   if (failover === undefined) return [];
   const hasLeases = failover.leaseMs > 0;
   const isSettled = lastChange !== undefined && nowMs - lastChange.timeMs >= RECENT_MS;
@@ -270,7 +277,7 @@ function detectionWarnings({ failover, nodes, lastChange, nowMs }: Overview): Co
   const blocked = failover.members.flatMap(({ nodeId, process }) =>
     isSettled && !process && shouldListen(nodeId) ? nodeId : [],
   );
-  return blocked.length > 0 ? [NETWORK.raise('ring-tcp-blocked', { nodes: blocked.join(', ') })] : [];
+  return blocked.length > 0 ? [NETWORK.raise('ring-tcp-blocked', { nodes: named(overview, ...blocked) })] : [];
 }
 
 function serviceWarnings({ status, logLinesLost, logFailure }: Overview): Condition[] {

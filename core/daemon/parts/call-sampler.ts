@@ -1,5 +1,6 @@
 import type { CallSampler } from '../../base/call-sampler.js';
 import { messageOf } from '../../base/errors.js';
+import { withName } from '../../base/node-list.js';
 import { nativeCalls } from '../../platform/blocking-calls.js';
 import type { NativeCallSampler } from '../../platform/native-calls.js';
 import { dependencies } from './dependencies.js';
@@ -16,7 +17,7 @@ export const callSamplerPart = definePart('call sampler', {
     try {
       native = new (nativeCalls().CallSampler)();
     } catch (error) {
-      const text = `Node ${daemon.config.localNode.nodeId} cannot name a service that blocks its event loop`;
+      const text = `Node ${withName(daemon.config.localNode.nodeId, daemon.log)} cannot name a service that blocks its event loop`;
       daemon.log.log('warning', `${text} (${messageOf(error)}): raise its limits of threads and open files`);
       return {};
     }

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
+import { withName } from '../../base/node-list.js';
 import { loadEncryption } from '../config/load.js';
 import type { Answers } from '../../totem/net/failure-detector/liveness-connections.js';
 import { AloneTransport } from '../../totem/net/alone-transport.js';
@@ -35,11 +36,11 @@ export function nodesIn(group: string, { node }: PartContext): number[] {
  */
 function relayObstacle(daemon: PartContext, { invocation }: DaemonOptions): string | undefined {
   const [user] = nodesIn(KNOWN_GROUPS.dlm, daemon);
-  if (user !== undefined) return `dlm_controld runs on node ${user}`;
+  if (user !== undefined) return `dlm_controld runs on node ${withName(user, daemon.log)}`;
   // The ring of an embedded node does not decide where its host's DRBD is promoted.
   const isEmbedded = invocation === undefined;
   return !isEmbedded && existsSync('/sys/module/drbd')
-    ? `DRBD runs on node ${daemon.config.localNode.nodeId}`
+    ? `DRBD runs on node ${withName(daemon.config.localNode.nodeId, daemon.log)}`
     : undefined;
 }
 

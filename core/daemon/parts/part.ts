@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
 import type { Logger, LoggerOf } from '../../base/logger.js';
+import { namingLoggers } from '../log/naming-loggers.js';
 import type { ClusterConfig } from '../config/model.js';
 import type { Candidate } from '../config/validation/validator-process.js';
 import type { Capabilities } from '../../host/contract/capabilities.js';
@@ -152,6 +153,7 @@ export type PartContext = Omit<Composition, 'bind' | 'get' | 'build' | 'attach'>
 export class Composition {
   readonly map = new Icmap();
   readonly parts: Part[] = [];
+  readonly loggerOf: LoggerOf;
   readonly log: Logger;
   /** Set by `attach`. */
   node!: ChoraleNode;
@@ -161,11 +163,12 @@ export class Composition {
   /** @param configured the services of the configuration's `service` sections */
   constructor(
     public config: ClusterConfig,
-    readonly loggerOf: LoggerOf,
+    loggerOf: LoggerOf,
     readonly configured: ImportedServices,
     readonly importPlugin = importHere,
   ) {
-    this.log = loggerOf('MAIN');
+    this.loggerOf = namingLoggers(loggerOf, () => this.config.nodes);
+    this.log = this.loggerOf('MAIN');
   }
 
   /** Binds a dependency. If the key is a part's, the value replaces that part. */

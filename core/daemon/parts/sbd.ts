@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import type { Logger } from '../../base/logger.js';
+import { withName } from '../../base/node-list.js';
 import { IsolatedTransport } from '../../totem/net/isolated-transport.js';
 import type { Transport } from '../../totem/net/transport.js';
 import { findProcess } from '../../platform/find-process.js';
@@ -65,7 +66,7 @@ export function joinWithController(
     start: () => {
       log.log(
         'notice',
-        `sbd runs, so node ${nodeId} waits up to ${limitMs} ms for Pacemaker before it joins the others`,
+        `sbd runs, so node ${withName(nodeId, log)} waits up to ${limitMs} ms for Pacemaker before it joins the others`,
       );
       deadline = clock.now() + limitMs;
       timer.start(POLL_MS);

@@ -13,6 +13,7 @@ import { isLocalAddress } from '../config/node-addresses.js';
 import { embeddedConfig } from '../embedded/config.js';
 import { nodeOptionsOf } from '../node-options.js';
 import { openAloneTransport, openNodeTransport } from '../node-transport.js';
+import { namingLoggers } from '../log/naming-loggers.js';
 import { RingMember } from './member.js';
 import type { RingOptions, TotemRing } from './types.js';
 
@@ -29,7 +30,7 @@ export async function openRing(options: RingOptions = {}): Promise<TotemRing> {
   try {
     const settings = ringSettingsOf(options);
     const { log = (line: string) => void process.stderr.write(`chorale ${settings.self.name}: ${line}\n`) } = options;
-    const loggerOf = loggersOf(log, settings.logLevel);
+    const loggerOf = namingLoggers(loggersOf(log, settings.logLevel), () => config.nodes);
     const { config, warnings } = await embeddedConfig(settings);
     checkAddresses(config);
     for (const warning of warnings) loggerOf('MAIN').log('warning', withOwnName(warning));

@@ -1,6 +1,6 @@
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import type { Logger } from '../../base/logger.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName } from '../../base/node-list.js';
 import { pairCaveat } from '../../base/pair-caveat.js';
 import type { CapabilityUser } from '../contract/capabilities.js';
 import { mayBePair, type AuthorityLease, type Durability, type QuorumRules } from '../contract/durability.js';
@@ -54,7 +54,7 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
         mayBePair(sources.rules()) &&
         sources.nodesIn(KNOWN_GROUPS.pacemakerFencer).includes(sources.nodeId),
       fenced: (node) => {
-        sources.log.log('notice', `Pacemaker has fenced node ${node}`);
+        sources.log.log('notice', `Pacemaker has fenced node ${withName(node, sources.log)}`);
         this.absences.record(node, 'fencing');
       },
     });
@@ -84,7 +84,10 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
     if (votes.size > 0 ? !votes.has(nodeId) : !Number.isInteger(nodeId) || nodeId < 1)
       return 'it is not a node of this cluster';
     if (!this.absences.record(nodeId, 'operator')) return 'it is on the ring';
-    sources.log.log('warning', `Node ${nodeId} counts as fenced on node ${sources.nodeId}, as an operator has asked`);
+    sources.log.log(
+      'warning',
+      `Node ${withName(nodeId, sources.log)} counts as fenced on node ${withName(sources.nodeId, sources.log)}, as an operator has asked`,
+    );
     return undefined;
   }
 
@@ -101,7 +104,7 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
     if (!this.isSynchronized || this.currentLease.exclusiveAt !== Infinity) return undefined;
     if (this.epochs !== undefined) return this.epochs.obstacle;
     const absent = this.votersUnder(this.sources.rules()).filter((node) => !this.members.includes(node));
-    return `the ring has no majority of the nodes; start or reconnect ${nodeList(absent)}`;
+    return `the ring has no majority of the nodes; start or reconnect ${nodeList(absent, this.sources.log)}`;
   }
 
   get caveat(): string | undefined {
@@ -177,7 +180,7 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
     if (this.mayDecide) this.logged = undefined;
     if (obstacle === undefined || obstacle === NO_QUORUM || obstacle === this.logged) return;
     this.logged = obstacle;
-    log.log('notice', `Chorale's own services wait on node ${nodeId}, because ${obstacle}`);
+    log.log('notice', `Chorale's own services wait on node ${withName(nodeId, log)}, because ${obstacle}`);
   }
 
   private review(): void {

@@ -1,6 +1,7 @@
 import { CsError, attempt, messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
+import { withName } from '../../base/node-list.js';
 import type { ClientHub } from '../clients/client-hub.js';
 import { inMemoryReplicaOf } from '../contract/in-memory-replica.js';
 import type { CodeName } from '../contract/plugin-code.js';
@@ -190,7 +191,7 @@ export class CodeSwitches implements CodeOwner {
   private reject({ name, code }: HostedService, rejection: Rejection): void {
     const { version, node, problem } = rejection;
     code!.reject(rejection);
-    const cause = `version ${version} has failed on node ${node} in ${problem}`;
+    const cause = `version ${version} has failed on node ${withName(node, this.log)} in ${problem}`;
     this.log.log('error', `Service ${name} keeps its code, because ${cause}`);
   }
 

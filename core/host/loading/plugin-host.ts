@@ -349,7 +349,7 @@ export class PluginHost {
 
   /** @internal Asks this node's services whether the others can go on. The result has the answers that are not empty. */
   checkDeparture(departure: Departure): ServiceAnswer[] {
-    return this.services.flatMap((service) => answersOf(service, this.node.identity.nodeId, departure));
+    return this.services.flatMap((service) => answersOf(service, this.node.identity.nodeId, departure, this.log));
   }
 
   /** Hands state, workloads and votes over before the node leaves. `progress` is told every second what that waits for. */

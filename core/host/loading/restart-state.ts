@@ -1,4 +1,4 @@
-import { nodeList } from '../../base/node-list.js';
+import { NO_NAMES, nodeList } from '../../base/node-list.js';
 import { isThirdPartyId } from '../../base/service-table.js';
 import type { HostedService } from '../hosted-service.js';
 import { inMemoryReplicaOf } from '../contract/in-memory-replica.js';
@@ -28,7 +28,7 @@ export function statesToKeep(host: PluginHost, name: string, keepsState?: boolea
     if (copy.kind === 'latest' || keepsState === true) return true;
     throw refusal(
       service,
-      `no member serves it, and it was last on ${nodeList(copy.holders)}. Restart the service there first, ` +
+      `no member serves it, and it was last on ${nodeList(copy.holders, NO_NAMES)}. Restart the service there first, ` +
         "or go on from this node's older copy with --keep-state",
     );
   };

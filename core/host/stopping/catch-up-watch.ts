@@ -1,4 +1,4 @@
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, type NodeNames } from '../../base/node-list.js';
 import { describeObstacles, type ServiceAnswer } from '../contract/departure.js';
 
 /** A catch-up without progress for this long has stalled. One that would save the last copy gets more time. */
@@ -18,7 +18,12 @@ export class CatchUpWatch {
   private readonly transfers = new Map<string, Transfer>();
 
   /** Describes the catch-ups of the nodes that stay, unless they have stalled. Empty if there is none. */
-  running(answers: readonly ServiceAnswer[], stays: (nodeId: number) => boolean, now: number): string {
+  running(
+    answers: readonly ServiceAnswer[],
+    stays: (nodeId: number) => boolean,
+    now: number,
+    names: NodeNames,
+  ): string {
     const awaited = answers.filter(({ catchingUp }) => catchingUp?.some(stays));
     const services = [...new Set(awaited.map(({ service }) => service))];
     const running = services.flatMap((service) => {
@@ -27,7 +32,7 @@ export class CatchUpWatch {
       const limitMs = own.some(({ losesState }) => losesState) ? LAST_COPY_STALL_MS : STALL_MS;
       if (now - this.progressedAt(service, progress, now) >= limitMs) return [];
       const nodes = [...new Set(own.flatMap(({ catchingUp }) => catchingUp!.filter(stays)))];
-      return { service, obstacle: `${nodeList(nodes)} ${nodes.length === 1 ? 'is' : 'are'} catching up` };
+      return { service, obstacle: `${nodeList(nodes, names)} ${nodes.length === 1 ? 'is' : 'are'} catching up` };
     });
     return describeObstacles(running);
   }

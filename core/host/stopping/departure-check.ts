@@ -1,5 +1,6 @@
 import { messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
+import { withName, type NodeNames } from '../../base/node-list.js';
 import { synchronous } from '../../base/synchronous.js';
 import {
   REPLICA_CHECK,
@@ -14,12 +15,17 @@ import type { ServiceEngine } from '../contract/service-engine.js';
 const MAX_OBSTACLE_LENGTH = 500;
 
 /** The answers of a service's replica and of its engine on node `nodeId`, without those that are empty. */
-export function answersOf(service: HostedService, nodeId: number, departure: Departure): ServiceAnswer[] {
+export function answersOf(
+  service: HostedService,
+  nodeId: number,
+  departure: Departure,
+  names: NodeNames,
+): ServiceAnswer[] {
   const { name, engine } = service;
   if (!service.ready) {
     if (!stays(departure, nodeId)) return [];
     const state = service.state === 'failed' ? 'has failed' : 'has not started';
-    return [{ service: name, obstacle: `the service ${state} on node ${nodeId}` }];
+    return [{ service: name, obstacle: `the service ${state} on node ${withName(nodeId, names)}` }];
   }
   try {
     return service
@@ -33,7 +39,7 @@ export function answersOf(service: HostedService, nodeId: number, departure: Dep
   } catch (error) {
     // The hook changes nothing, so the engine need not be isolated.
     rethrowViolation(error);
-    const obstacle = `checkDeparture failed on node ${nodeId}: ${messageOf(error)}`;
+    const obstacle = `checkDeparture failed on node ${withName(nodeId, names)}: ${messageOf(error)}`;
     return [{ service: name, ...validated({ obstacle }) }];
   }
 }

@@ -7,6 +7,7 @@
  */
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
+import { withName } from '../../base/node-list.js';
 import type { ClientSession } from '../clients/client-session.js';
 
 /**
@@ -130,6 +131,6 @@ export class LastMulticasts {
   private report(what: string, cause: string, since: number): void {
     const { clock, log, nodeId } = this.node;
     const text = `the last ${what} of programs that have exited: ${cause} for ${Math.round((clock.now() - since) / 1000)} s`;
-    log.log('error', `Node ${nodeId} goes on with its stop, and may lose ${text}`);
+    log.log('error', `Node ${withName(nodeId, log)} goes on with its stop, and may lose ${text}`);
   }
 }

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName } from '../../base/node-list.js';
 import { STOP_COORDINATOR, type StopPeers } from '../contract/roles.js';
 import { CatchUpWatch } from './catch-up-watch.js';
 import { describeObstacles, type Departure, type ServiceAnswer } from '../contract/departure.js';
@@ -73,7 +73,10 @@ export class PlannedStop {
     this.progress(step.value);
     if (now < this.logAt) return;
     this.logAt = now + LOG_MS;
-    log.log('notice', `Node ${nodeId} waits before it stops${this.nodeStays ? ' a service' : ''}: ${step.value}`);
+    log.log(
+      'notice',
+      `Node ${withName(nodeId, log)} waits before it stops${this.nodeStays ? ' a service' : ''}: ${step.value}`,
+    );
   }
 
   private *run(): Steps {
@@ -133,13 +136,13 @@ export class PlannedStop {
 
   /** Waits for running catch-ups, and for `graceMs` for other obstacles that may end by themselves. */
   private *awaitCopies(graceMs: number): Steps {
-    const { clock, nodeId } = this.node;
+    const { clock, nodeId, log } = this.node;
     for (let graceEnd = clock.now() + graceMs; ;) {
       const { departing } = this;
       const answers = this.check();
       // A node that is behind itself has nothing to give.
       const needed = answers.filter(({ catchingUp, losesState }) => losesState || !catchingUp?.includes(nodeId));
-      const catchUp = this.catchUps.running(needed, (node) => !departing.includes(node), clock.now());
+      const catchUp = this.catchUps.running(needed, (node) => !departing.includes(node), clock.now(), log);
       const obstacles = describeObstacles(needed.filter(({ isPermanent }) => !isPermanent));
       if (catchUp !== '') graceEnd = clock.now() + STEP_MS;
       else if (obstacles === '' || clock.now() >= graceEnd || this.peers?.mayImprove() !== true) return;
@@ -169,7 +172,10 @@ export class PlannedStop {
       this.deviceWaitedMs = clock.now() - beganAt;
       if (this.deviceWaitedMs >= limitMs) {
         const waited = `after waiting ${Math.round(limitMs / 1000)} s for the quorum disk`;
-        return log.log('warning', `Node ${nodeId} stops ${waited}: ${obstacles}. Check that disk on the other members`);
+        return log.log(
+          'warning',
+          `Node ${withName(nodeId, log)} stops ${waited}: ${obstacles}. Check that disk on the other members`,
+        );
       }
       if (clock.now() >= askAt) {
         askAt = Infinity;
@@ -199,7 +205,7 @@ export class PlannedStop {
       const { handingOver = [], isStable = false } = this.peers ?? {};
       if (handingOver.length === 0 || describeObstacles(this.check()) === '') return;
       if (isStable) stableAt = clock.now();
-      yield `the handover of ${nodeList(handingOver)} needs this node`;
+      yield `the handover of ${nodeList(handingOver, this.node.log)} needs this node`;
     }
   }
 
@@ -224,7 +230,7 @@ export class PlannedStop {
         const cause = service.running ? `has made no progress for ${wait.timeoutMs} ms` : 'has ended';
         log.log(
           'warning',
-          `Node ${nodeId} ${this.extent === 'unload' ? 'goes on' : 'stops'} without the handover of service ${service.name}, which ${cause}`,
+          `Node ${withName(nodeId, log)} ${this.extent === 'unload' ? 'goes on' : 'stops'} without the handover of service ${service.name}, which ${cause}`,
         );
       }
       if (pending.size === 0) return;
@@ -242,7 +248,10 @@ export class PlannedStop {
       const loss = losses.find((answer) => answer.service === service.name)?.obstacle;
       if (retirement !== undefined) pending.set(service, retirement);
       else if (loss !== undefined && service.durability === undefined)
-        log.log('error', `The state of service ${service.name} is lost when node ${nodeId} stops: ${loss}`);
+        log.log(
+          'error',
+          `The state of service ${service.name} is lost when node ${withName(nodeId, log)} stops: ${loss}`,
+        );
     }
     for (isWaiting = true; ;) {
       for (const [service, { step, failure }] of pending) {
@@ -250,11 +259,11 @@ export class PlannedStop {
         pending.delete(service);
         const cause = step === undefined ? failure : `the service has failed in ${service.failure}`;
         if (cause === undefined) continue;
-        this.failures.push(`node ${nodeId} cannot store the state of service ${service.name}: ${cause}`);
+        this.failures.push(`node ${withName(nodeId, log)} cannot store the state of service ${service.name}: ${cause}`);
         if (!this.nodeStays)
           log.log(
             'error',
-            `The state of service ${service.name} is lost, because node ${nodeId} cannot store it: ${cause}`,
+            `The state of service ${service.name} is lost, because node ${withName(nodeId, log)} cannot store it: ${cause}`,
           );
       }
       if (pending.size === 0) return;

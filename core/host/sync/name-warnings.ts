@@ -7,12 +7,12 @@ type Service = { readonly id: number; readonly name: string };
 
 const SHARED_ID_REMEDY = `give one of them a free id from ${USER_SERVICE_IDS_TEXT}, or unload it`;
 
-export function sharedIdWarning({ id, name }: Service, nodeId: number, others: string): Condition {
-  return NODE.raise('service-id-shared', { name, id, nodeId, others, remedy: SHARED_ID_REMEDY });
+export function sharedIdWarning({ id, name }: Service, node: string, others: string): Condition {
+  return NODE.raise('service-id-shared', { name, id, node, others, remedy: SHARED_ID_REMEDY });
 }
 
-export function otherIdWarning({ id, name }: Service, nodeId: number, others: string): Condition {
-  return NODE.raise('service-id-differs', { name, id, nodeId, others });
+export function otherIdWarning({ id, name }: Service, node: string, others: string): Condition {
+  return NODE.raise('service-id-differs', { name, id, node, others });
 }
 
 export function leftStateWarning({ id, name }: Service, other: string, isIdKnown: boolean, path: string): Condition {

@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName } from '../../base/node-list.js';
 import type { Configuration } from '../../base/ring.js';
 import { TOO_OLD, UPGRADE_REMEDY, isOldAnnouncement, isOldServiceList } from '../../migrations/nodes/recognition.js';
 import type { NodeStopper } from '../contract/roles.js';
@@ -97,14 +97,14 @@ export class ReleaseCheck {
     const stopper = this.dependencies.stopper();
     const stays = staysWith([...lists.values()], this.dependencies.listedNodes());
     for (const node of refused) {
-      const reason = `node ${node} ${TOO_OLD}, which cannot share a ring with node ${nodeId}: ${UPGRADE_REMEDY}`;
+      const reason = `node ${withName(node, log)} ${TOO_OLD}, which cannot share a ring with node ${withName(nodeId, log)}: ${UPGRADE_REMEDY}`;
       log.log('error', `Refused to synchronize: ${reason}`);
       if (stays) stopper?.evict(node, reason);
     }
     if (!stays && stopper !== undefined) {
       // The others would otherwise wait for a timeout, unless they can see that this daemon has ended.
       this.dependencies.leaveRing();
-      const reason = `node ${nodeId} gives way to ${nodeList(refused)}, whose release is before 0.7.0`;
+      const reason = `node ${withName(nodeId, log)} gives way to ${nodeList(refused, log)}, whose release is before 0.7.0`;
       stopper.exit(ExitCode.SERVICE_ENGINE, `${reason}: upgrade all nodes to 0.7.0 first, or stop them all`);
     }
     return false;

@@ -1,5 +1,5 @@
 import type { Logger } from '../../base/logger.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName, type NodeNames } from '../../base/node-list.js';
 import { FIRST_NAMED_SERVICE_ID, SHARED_SERVICE_ID } from '../../base/service-table.js';
 import type { ServiceList } from '../sync/messages.js';
 import type { HostedService } from '../hosted-service.js';
@@ -33,13 +33,22 @@ export class ServiceNames {
   /** The lists of all members have arrived, and no service has synchronized yet. */
   compare(lists: ReadonlyMap<number, ServiceList>): void {
     const members = [...lists].sort(([a], [b]) => a - b);
+    const node = withName(this.nodeId, this.log);
     for (const service of this.named) {
       const { id, name, nameConflicts: before } = service;
-      const sameId = differences(members, (otherId, other) => otherId === id && other !== name && `service ${other}`);
-      const sameName = differences(members, (otherId, other) => otherId !== id && other === name && `id ${otherId}`);
+      const sameId = differences(
+        members,
+        this.log,
+        (otherId, other) => otherId === id && other !== name && `service ${other}`,
+      );
+      const sameName = differences(
+        members,
+        this.log,
+        (otherId, other) => otherId !== id && other === name && `id ${otherId}`,
+      );
       const conflicts = [
-        ...(sameId ? [sharedIdWarning(service, this.nodeId, sameId)] : []),
-        ...(sameName ? [otherIdWarning(service, this.nodeId, sameName)] : []),
+        ...(sameId ? [sharedIdWarning(service, node, sameId)] : []),
+        ...(sameName ? [otherIdWarning(service, node, sameName)] : []),
       ];
       service.noteNameConflicts(conflicts);
       for (const { text } of conflicts) if (!before.some((one) => one.text === text)) this.log.log('warning', text);
@@ -56,6 +65,7 @@ export class ServiceNames {
 /** As in "service a on node 1 and service b on nodes 2, 3"; empty if `describe` finds no difference. */
 function differences(
   members: readonly [number, ServiceList][],
+  nodeNames: NodeNames,
   describe: (id: number, name: string) => string | false,
 ): string {
   const nodes = new Map<string, number[]>();
@@ -65,5 +75,5 @@ function differences(
       if (text !== false) nodes.set(text, [...(nodes.get(text) ?? []), node]);
     }
   }
-  return [...nodes].map(([text, list]) => `${text} on ${nodeList(list)}`).join(' and ');
+  return [...nodes].map(([text, list]) => `${text} on ${nodeList(list, nodeNames)}`).join(' and ');
 }

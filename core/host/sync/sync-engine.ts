@@ -3,6 +3,7 @@ import { invariant } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
+import { withName, withNames } from '../../base/node-list.js';
 import {
   Guarantee,
   formatRingId,
@@ -350,14 +351,14 @@ export class SyncEngine {
     if (isPowerOfTwo(count)) {
       this.options.logger.log(
         'warning',
-        `Ignored a synchronization message of node ${sender}: ${why} (${count} so far)`,
+        `Ignored a synchronization message of node ${withName(sender, this.options.logger)}: ${why} (${count} so far)`,
       );
     }
   }
 
   private reportSlowPhase(): void {
     this.waitedMs += SLOW_PHASE_MS;
-    const nodes = [...this.awaited].join(', ');
+    const nodes = withNames([...this.awaited], this.options.logger);
     this.options.logger.log(
       'warning',
       `Synchronization of ${this.describe()} has waited ${Math.round(this.waitedMs / 1000)} s for node ${nodes}; ` +

@@ -1,4 +1,5 @@
 import { HOOK_BITS, SamplerCell, type CallSampler } from '../../base/call-sampler.js';
+import { withName } from '../../base/node-list.js';
 import { printable } from '../../base/printable.js';
 import type { Stopwatch } from '../../base/stopwatch.js';
 import type { Plugin } from '../contract/plugin.js';
@@ -62,7 +63,7 @@ class Sites {
     this.plugins.set(bits, { name: plugin.name, version: plugin.version, service: plugin.service });
     this.node.sampler?.setText(
       bits,
-      `service ${name} has been blocking the event loop of node ${this.node.ring.nodeId} for {ms} ms, in {hook}. If that does not ` +
+      `service ${name} has been blocking the event loop of node ${withName(this.node.ring.nodeId, this.node.loggerOf('MAIN'))} for {ms} ms, in {hook}. If that does not ` +
         `end, kill the process with SIGKILL, and start it without plugin ${printable(plugin.name)} or with a corrected one`,
     );
   }

@@ -1,5 +1,5 @@
 import type { Condition } from '../../base/conditions.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, type NodeNames } from '../../base/node-list.js';
 import type { CodeFailure, CodeName, CodeVerdict, PluginCode } from '../../host/contract/plugin-code.js';
 import { REPLICATION } from '../conditions.js';
 import type { CodeStanding } from '../messages.proto.js';
@@ -78,33 +78,39 @@ export class CodeChoice {
   }
 
   /** The warning about the members that stand by, if there are any. */
-  difference(name: string): Condition | undefined {
+  difference(name: string, names: NodeNames): Condition | undefined {
     const { code } = this;
     const lacking = this.members.filter(({ node }) => !this.has(node));
     if (lacking.length === 0) return undefined;
-    const nodes = nodeList(lacking.map(({ node }) => node));
+    const nodes = nodeList(
+      lacking.map(({ node }) => node),
+      names,
+    );
     if (code === undefined || this.members.some(({ revision, running }) => revision > 0 || running === undefined))
       return REPLICATION.raise('plugin-code-missing', { name, nodes });
     const others = [...new Set(lacking.map(({ running }) => describeCode(running!)))].join(' and ');
     return REPLICATION.raise('plugin-code-differs', { name, code: describeCode(code), nodes, others });
   }
 
-  verdictFor(nodeId: number, name: string): CodeVerdict {
-    const difference = this.difference(name);
+  verdictFor(nodeId: number, name: string, names: NodeNames): CodeVerdict {
+    const difference = this.difference(name, names);
     const { offered } = this.member(nodeId)!;
     const waitingOffer = offered?.id === this.code?.id ? undefined : offered?.id;
     return {
       refusal: this.has(nodeId) ? undefined : difference!.text,
       waitingOffer,
-      conditions: [difference, this.unfinishedUpgrade(name)].filter((one) => one !== undefined),
+      conditions: [difference, this.unfinishedUpgrade(name, names)].filter((one) => one !== undefined),
     };
   }
 
   /** A deployment needs no warning, because the members make their offers by themselves. */
-  private unfinishedUpgrade(name: string): Condition | undefined {
+  private unfinishedUpgrade(name: string, names: NodeNames): Condition | undefined {
     const next = this.members.find(({ offered }) => offered?.revision === 0 && offered.id !== this.code?.id)?.offered;
     if (next === undefined || this.code === undefined) return undefined;
-    const nodes = nodeList(this.members.filter((one) => wantedBy(one)?.id !== next.id).map(({ node }) => node));
+    const nodes = nodeList(
+      this.members.filter((one) => wantedBy(one)?.id !== next.id).map(({ node }) => node),
+      names,
+    );
     const codes = { code: describeCode(this.code), next: describeCode(next) };
     return REPLICATION.raise('plugin-upgrade-unfinished', { name, ...codes, nodes });
   }

@@ -47,7 +47,7 @@ export class DurableCode<S> {
     const { context, service } = this.copy;
     const choice = CodeChoice.of(reports.map((one) => [nodeOf(one), one.code && CodeStanding.decode(one.code)]));
     this.choice = choice;
-    this.code.chosen(choice?.verdictFor(context.nodeId, service.name));
+    this.code.chosen(choice?.verdictFor(context.nodeId, service.name, context.log));
     if (choice === undefined) return reports;
     if (!choice.has(context.nodeId)) this.retreat();
     // Until the old code has read its log, nobody knows whether it has entries that only this code may apply.
@@ -99,7 +99,7 @@ export class DurableCode<S> {
   }
 
   private get difference(): Availability | undefined {
-    const difference = this.choice!.difference(this.copy.service.name);
+    const difference = this.choice!.difference(this.copy.service.name, this.copy.context.log);
     return difference && unavailable('waiting', difference.text);
   }
 

@@ -115,7 +115,7 @@ export class MemoryCode {
     this.choice = choice;
     if (choice?.has(nodeId) === false) this.role = 'standby';
     else this.role = choice !== undefined && choice.switching.length > 0 ? 'switching' : 'serving';
-    this.code.chosen(choice?.verdictFor(nodeId, this.name));
+    this.code.chosen(choice?.verdictFor(nodeId, this.name, this.context.log));
     if (this.role === 'standby') this.retreat();
     // The requests that wait for the end of synchronization are refused first.
     if (this.isEnding) ring.whenRoom(() => this.code.switchNow());
@@ -132,7 +132,7 @@ export class MemoryCode {
 
   /** Before a planned stop of the only node that serves: lets a member with other code take the state, which would be lost otherwise. */
   handOver(done: () => void): void {
-    if (this.role !== 'serving' || this.choice?.difference(this.name) === undefined) return done();
+    if (this.role !== 'serving' || this.choice?.difference(this.name, this.context.log) === undefined) return done();
     this.isLeaving = true;
     this.handedOver = done;
     this.context.synchronizeAgain!();

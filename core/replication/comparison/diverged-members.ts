@@ -1,3 +1,4 @@
+import type { NodeNames } from '../../base/node-list.js';
 import type { Divergence, Hello } from '../messages.proto.js';
 import { NO_STATE } from '../transfer/hellos.js';
 import { differenceOf, verdictOf, type Answer } from './verdict.js';
@@ -18,12 +19,12 @@ export class DivergedMembers {
   settled: string[] = [];
 
   /** @param id names the dispute, if there is one */
-  compared(answers: readonly Answer[], id: string): void {
+  compared(answers: readonly Answer[], id: string, names: NodeNames): void {
     for (const code of new Set(answers.map((answer) => answer.code))) {
       const verdict = verdictOf(answers, code, answers.length);
       const { groups, majority } = verdict;
       if (groups.length < 2) continue;
-      const cause = differenceOf(verdict);
+      const cause = differenceOf(verdict, names);
       // A member with other code has the state of an unknown side, so it takes part in a dispute.
       for (const { node, digest, code: own } of answers) {
         if (majority !== undefined && (own !== code || digest === undefined || majority.includes(node))) continue;

@@ -44,7 +44,7 @@ export class Merging implements Reaction {
     const verdict = verdicts.find(({ groups }) => groups.length > 1);
     // Every member needs it, although a repair runs on only one.
     this.suffix = verdict === undefined ? '' : `~${answers.find(({ node }) => node === context.nodeId)?.digest}`;
-    this.difference = verdict && differenceOf(verdict);
+    this.difference = verdict && differenceOf(verdict, context.log);
     // If a merge has not helped, further ones would only disturb the cluster every second.
     this.hasMergeFailed = verdict !== undefined && before !== undefined;
     this.done = undefined;

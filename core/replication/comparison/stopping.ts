@@ -1,6 +1,6 @@
 import type { Timer } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName } from '../../base/node-list.js';
 import type { RepairOptions } from '../../host/contract/durability.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
 import { REPLICATION } from '../conditions.js';
@@ -39,7 +39,7 @@ export class Stopping implements Reaction {
     private readonly engine: Pick<EnginePort<unknown>, 'name' | 'clients' | 'participants'>,
     private readonly listener: StoppingListener,
   ) {
-    this.remedies = new Remedies(engine.name, context.nodeId);
+    this.remedies = new Remedies(engine.name, context.nodeId, context.log);
     this.notice = context.clock.timer(() => this.delayed.splice(0).forEach((send) => send()));
   }
 
@@ -59,7 +59,9 @@ export class Stopping implements Reaction {
     const { name } = this.engine;
     if (own !== undefined) return [REPLICATION.raise('memory-states-differ', { name, difference: own.cause, remedy })];
     const nodes = this.participants.filter((node) => this.members.byNode.has(node));
-    return nodes.length > 0 ? [REPLICATION.raise('memory-diverged', { name, nodes: nodeList(nodes) })] : [];
+    return nodes.length > 0
+      ? [REPLICATION.raise('memory-diverged', { name, nodes: nodeList(nodes, this.context.log) })]
+      : [];
   }
 
   /** The participants that serve. */
@@ -86,7 +88,7 @@ export class Stopping implements Reaction {
   }
 
   compared(answers: readonly Answer[], id: string): void {
-    this.members.compared(answers, id);
+    this.members.compared(answers, id, this.context.log);
     this.update();
   }
 
@@ -160,12 +162,14 @@ export class Stopping implements Reaction {
     const { holders, candidates, remedies } = this;
     // A state that serves has the latest changes.
     if (holders.length > 0)
-      return holders.includes(source!) ? undefined : `it serves on ${nodeList(holders)}; ${remedies.take()}`;
+      return holders.includes(source!)
+        ? undefined
+        : `it serves on ${nodeList(holders, this.context.log)}; ${remedies.take()}`;
     if (keep && this.rivals.length === 0) return undefined;
     if (keep) return this.own!.side.length > 0 ? remedies.keepRefused : `this node has no state; ${this.remedy}`;
     if (candidates.length === 0) return `no other member has a state; ${remedies.keep}`;
     if (source !== undefined && candidates.includes(source)) return undefined;
-    return `choose the state of ${candidates.length > 1 ? 'one of ' : ''}${nodeList(candidates)} with --from`;
+    return `choose the state of ${candidates.length > 1 ? 'one of ' : ''}${nodeList(candidates, this.context.log)} with --from`;
   }
 
   /** The next transfer gives this node the state of the members that serve. */
@@ -182,7 +186,7 @@ export class Stopping implements Reaction {
     if (before !== undefined || this.own === undefined) return;
     context.log.log(
       'crit',
-      `Service ${engine.name} has diverged, and stops on node ${context.nodeId}: ${this.own.cause}; see chorale status`,
+      `Service ${engine.name} has diverged, and stops on node ${withName(context.nodeId, context.log)}: ${this.own.cause}; see chorale status`,
     );
     this.notice.start(NOTICE_MS);
     engine.clients.end(engine.clients.byOwner.keys(), this.refusal!);
@@ -191,7 +195,7 @@ export class Stopping implements Reaction {
   private resume(): void {
     const { context, engine } = this;
     this.own = undefined;
-    context.log.log('notice', `Service ${engine.name} is repaired on node ${context.nodeId}`);
+    context.log.log('notice', `Service ${engine.name} is repaired on node ${withName(context.nodeId, context.log)}`);
     this.endRepair(undefined);
   }
 

@@ -1,4 +1,4 @@
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, type NodeNames } from '../../base/node-list.js';
 
 /** A member's part in a comparison of the copies of a state. */
 export interface Answer {
@@ -38,6 +38,6 @@ export function verdictOf(answers: readonly Answer[], code: string, electorate: 
   return { groups: groups.map(nodesOf), majority: majority && nodesOf(majority) };
 }
 
-export function differenceOf({ groups }: Verdict): string {
-  return `${groups.map(nodeList).join(' and ')} have different states`;
+export function differenceOf({ groups }: Verdict, names: NodeNames): string {
+  return `${groups.map((group) => nodeList(group, names)).join(' and ')} have different states`;
 }

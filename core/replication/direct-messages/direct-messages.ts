@@ -1,6 +1,7 @@
 import type { Timer } from '../../base/clock.js';
 import { messageOf } from '../../base/errors.js';
 import { Fifo } from '../../base/fifo.js';
+import { withName } from '../../base/node-list.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { synchronous, type Synchronous } from '../../base/synchronous.js';
 import { oneStep } from '../../base/turns.js';
@@ -85,7 +86,9 @@ export class DirectMessages {
     if (queue === undefined || queue.isFull || body.length > MAX_MESSAGE_BYTES) {
       this.outcomes.push([done, queue === undefined ? 'absent' : 'full']);
       if (queue !== undefined)
-        this.warn(`a message to node ${node} is not sent: keep it below 16 MiB, and wait when sendTo returns false`);
+        this.warn(
+          `a message to node ${withName(node, this.context.log)} is not sent: keep it below 16 MiB, and wait when sendTo returns false`,
+        );
       return false;
     }
     const number = ++this.lastNumber;
@@ -192,7 +195,7 @@ export class DirectMessages {
       if (handler === undefined) throw new Error('it has no handler here');
       request = handler.decode(body);
     } catch (error) {
-      this.warn(`message ${operation} from node ${sender} is refused: ${messageOf(error)}`);
+      this.warn(`message ${operation} from node ${withName(sender, this.context.log)} is refused: ${messageOf(error)}`);
       return Kind.UNKNOWN;
     }
     if (number <= last.handled) return Kind.HANDLED;

@@ -1,3 +1,5 @@
+import { withName, type NodeNames } from '../../base/node-list.js';
+
 /** Why a durable service cannot serve on this ring. */
 export type UnavailableReason =
   /** The node is not quorate, or the members that are left cannot commit. */
@@ -26,6 +28,8 @@ export interface Availability {
   readonly awaitsFencing?: true;
   /** @internal In place of `awaitsChanges`: the log may lack changes, but no other ring has gone on, so a state in memory has all. */
   readonly awaitsLog?: true;
+  /** @internal The members serve a state of another history than this node's. */
+  readonly isForeign?: true;
   /** @internal The state is empty or in the middle of the replay. A node without quorum is `unavailable` even then. */
   readonly isLoading?: true;
   /** The cause and the remedy. Empty while the service is serving. */
@@ -61,7 +65,7 @@ export const WITHHELD = unavailable(
     'turn encryption on, or write "secauth: off", on every node',
 );
 
-export function foreignState(service: string, node: number): Availability {
-  const text = `node ${node} has the state of another cluster or of a backup; to discard it, run there:`;
-  return unavailable('conflict', `${text} chorale accept-loss ${service}`);
+export function foreignState(service: string, node: number, names: NodeNames): Availability {
+  const text = `node ${withName(node, names)} has the state of another cluster or of a backup; to discard it, run there:`;
+  return { ...unavailable('conflict', `${text} chorale accept-loss ${service}`), isForeign: true };
 }

@@ -1,6 +1,6 @@
 import type { DurableCode } from '../code/durable-code.js';
 import { TieVote, dependsOn, isUnsucceeded } from './authority.js';
-import { foreignState, type Availability } from './availability.js';
+import { type Availability } from './availability.js';
 import type { Divergence } from './divergence.js';
 import type { Plan } from './election.js';
 import type { EpochLease } from './epoch-lease.js';
@@ -137,12 +137,11 @@ export class Candidacy<S> {
   }
 
   /** Why the operator may not accept a loss on this node now. */
-  refusalOfLoss({ state, reason, text }: Availability, keep: boolean): string | undefined {
+  refusalOfLoss({ state, reason, text, isForeign }: Availability, keep: boolean): string | undefined {
     if (state === 'serving') return 'it is serving, so there is no loss to accept';
     if (state === 'recovering' || reason === 'disks' || reason === 'no-quorum') return text;
     if (text === this.sources.divergence.refusal?.text) return text;
     // Discarding this node's state and imposing it are opposites, and the ring may have changed since the operator looked.
-    const isForeign = text === foreignState(this.copy.service.name, this.copy.context.nodeId).text;
     if (keep && isForeign)
       return 'the other nodes are serving another state; to keep this one, restore a backup of it on all nodes';
     if (keep && reason !== 'conflict') return 'the members have no different states, so leave out --keep';

@@ -1,4 +1,5 @@
 import { invariant } from '../../base/invariant.js';
+import { withName } from '../../base/node-list.js';
 import { wholeRecords } from '../snapshot-chunks.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
 import { logHas } from './catch-up-source.js';
@@ -149,7 +150,7 @@ export class CatchUpTarget<S> {
       }
       logger.log(
         'error',
-        `Service ${service.name} discards the last changes that node ${this.context.nodeId} had committed: node ${this.plan.source} ` +
+        `Service ${service.name} discards the last changes that node ${withName(this.context.nodeId, logger)} had committed: node ${withName(this.plan.source, logger)} ` +
           'went on without them, after a split brain or an accepted loss',
       );
     }
@@ -169,7 +170,7 @@ export class CatchUpTarget<S> {
     const amount = `${Math.round(this.bytes / 1024)} KiB in ${((now - this.began) / 1000).toFixed(1)} s`;
     logger.log(
       isDone && !this.hadSnapshot ? 'debug' : 'notice',
-      `Service ${service.name} ${isDone ? 'has caught up' : 'is catching up'} with node ${this.plan.source}: ${amount}`,
+      `Service ${service.name} ${isDone ? 'has caught up' : 'is catching up'} with node ${withName(this.plan.source, logger)}: ${amount}`,
     );
     return isDone;
   }

@@ -1,4 +1,4 @@
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName, type NodeNames } from '../../base/node-list.js';
 import { stays, type Departure, type DepartureAnswer } from '../../host/contract/departure.js';
 import { mayGoOn } from './authority.js';
 import { ELECTING, type Availability } from './availability.js';
@@ -25,7 +25,10 @@ export class Departures {
   private last: RoundOutcome = { ringMembers: [], reports: [], epoch: undefined, verdict: undefined };
   private isElecting = true;
 
-  constructor(private readonly service: string) {}
+  constructor(
+    private readonly service: string,
+    private readonly names: NodeNames,
+  ) {}
 
   decided(outcome: RoundOutcome): void {
     this.last = outcome;
@@ -86,7 +89,10 @@ export class Departures {
     const mayGrow = configured.nodes.length === 0 && causes !== '';
     if (mayGrow || canGoOn(eventual, listed, departure, () => true))
       return { obstacle: causes || 'the voters are not yet those of the nodelist' };
-    return { obstacle: `too few votes would remain on ${nodeList(others)}; add a node first`, isPermanent: true };
+    return {
+      obstacle: `too few votes would remain on ${nodeList(others, this.names)}; add a node first`,
+      isPermanent: true,
+    };
   }
 
   /** Nodes that are being removed are not expected back, so it is no use to wait if only they are missing. */
@@ -111,7 +117,7 @@ export class Departures {
       .filter((report) => stays(departure, nodeOf(report)))
       .map((report) => ({ ...report, quorate: true, configured: without(report.configured, nodes) }));
     if (after.length === 0) return false;
-    const outcome = elect(this.service, after.map(nodeOf), after);
+    const outcome = elect(this.service, after.map(nodeOf), after, this.names);
     if (!('epoch' in outcome) || outcome.start.members.length < after.length) return false;
     return !(outcome.start.first && mayHaveData);
   }
@@ -152,17 +158,17 @@ export class Departures {
   private problemOf(node: number): string | undefined {
     const { epoch, ringMembers } = this.last;
     const report = this.reportOf(node);
-    if (!ringMembers.includes(node)) return `node ${node} is absent`;
-    if (report === undefined) return `node ${node} does not run the service`;
-    if (report.loading) return `node ${node} is reading its state from disk`;
-    if (!report.quorate) return `node ${node} has no quorum`;
+    if (!ringMembers.includes(node)) return `node ${withName(node, this.names)} is absent`;
+    if (report === undefined) return `node ${withName(node, this.names)} does not run the service`;
+    if (report.loading) return `node ${withName(node, this.names)} is reading its state from disk`;
+    if (!report.quorate) return `node ${withName(node, this.names)} has no quorum`;
     if (!epoch!.plan.start.members.some((member) => member.node === node))
-      return `node ${node} has the state of another cluster`;
-    if (epoch!.failing.has(node)) return `the disk of node ${node} is full or failing`;
-    if (this.isCatchingUp(node)) return `node ${node} is catching up`;
-    if (report.stopping) return `node ${node} is shutting down`;
-    if (report.lagging) return `the disk of node ${node} is slow`;
-    return report.member.run === STOPPED_RUN ? `node ${node} has diverged` : undefined;
+      return `node ${withName(node, this.names)} has the state of another cluster`;
+    if (epoch!.failing.has(node)) return `the disk of node ${withName(node, this.names)} is full or failing`;
+    if (this.isCatchingUp(node)) return `node ${withName(node, this.names)} is catching up`;
+    if (report.stopping) return `node ${withName(node, this.names)} is shutting down`;
+    if (report.lagging) return `the disk of node ${withName(node, this.names)} is slow`;
+    return report.member.run === STOPPED_RUN ? `node ${withName(node, this.names)} has diverged` : undefined;
   }
 }
 

@@ -1,3 +1,4 @@
+import { withName } from '../../base/node-list.js';
 import type { Remedies } from '../comparison/remedies.js';
 import { differenceOf, type Verdict } from '../comparison/verdict.js';
 import type { Plan } from './election.js';
@@ -80,10 +81,13 @@ export class Disputes<S> {
     const rivals = [...known].filter((node) => !equal.includes(node));
     if (verdict.majority !== undefined || rivals.length === 0) {
       if (current !== undefined)
-        log.log('notice', `Service ${copy.service.name} serves again on node ${nodeId}: its state is confirmed`);
+        log.log(
+          'notice',
+          `Service ${copy.service.name} serves again on node ${withName(nodeId, log)}: its state is confirmed`,
+        );
       return this.end();
     }
-    const cause = verdict.groups.length > 1 ? `${differenceOf(verdict)} at revision ${revision}` : current!.cause;
+    const cause = verdict.groups.length > 1 ? `${differenceOf(verdict, log)} at revision ${revision}` : current!.cause;
     const isNew = current === undefined || this.awaitsComparison;
     this.awaitsComparison = false;
     copy.store({ dispute: { cause, rivals } });

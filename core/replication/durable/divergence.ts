@@ -1,4 +1,4 @@
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName } from '../../base/node-list.js';
 import type { RepairOptions } from '../../host/contract/durability.js';
 import type { Outbox } from '../../host/contract/outbox.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
@@ -54,7 +54,7 @@ export class Divergence<S> {
     private readonly listener: DivergenceListener,
   ) {
     this.reader = new DigestReader(copy);
-    this.remedies = new Remedies(service.name, context.nodeId);
+    this.remedies = new Remedies(service.name, context.nodeId, context.log);
     this.disputes = new Disputes(copy, this.remedies);
   }
 
@@ -63,7 +63,8 @@ export class Divergence<S> {
     const { stopped } = this.copy;
     const { nodeId } = this.context;
     if (this.copy.machine.isForeign && stopped === undefined) return FOREIGN;
-    if (this.repairing !== undefined) return unavailable('conflict', `the state of node ${nodeId} is being repaired`);
+    if (this.repairing !== undefined)
+      return unavailable('conflict', `the state of node ${withName(nodeId, this.context.log)} is being repaired`);
     if (stopped !== undefined) return unavailable('conflict', this.remedies.refusal(stopped, this.remedies.take()));
     const { dispute } = this;
     if (dispute === undefined) return undefined;
@@ -160,7 +161,7 @@ export class Divergence<S> {
     staged.loadPart(part);
     if (!part.last) return;
     if (staged.header!.stopped !== undefined || staged.header!.isForeign)
-      return this.giveUp(`node ${sender} has diverged too`);
+      return this.giveUp(`node ${withName(sender, this.context.log)} has diverged too`);
     // No entry is applied twice. This node applies none meanwhile, so the source overtakes it.
     if (part.snapshot!.index < machine.applied) return this.fetch();
     // The snapshot has overtaken the leader's entries.
@@ -206,7 +207,7 @@ export class Divergence<S> {
   private compared(verdict: Verdict, own: Checkpoint): void {
     const { majority } = verdict;
     if (majority?.includes(this.context.nodeId) === false) {
-      const difference = `${differenceOf(verdict)} at revision ${own.revision}`;
+      const difference = `${differenceOf(verdict, this.context.log)} at revision ${own.revision}`;
       this.majority = majority;
       this.copy.stop(difference);
       this.copy.store({ stopped: difference });
@@ -233,7 +234,9 @@ export class Divergence<S> {
         'no other node serves it; start one, restore the previous code, or accept this state with --keep',
       );
     if (source === undefined || !nodes.includes(source))
-      return this.giveUp(`choose the state of ${nodes.length > 1 ? 'one of ' : ''}${nodeList(nodes)} with --from`);
+      return this.giveUp(
+        `choose the state of ${nodes.length > 1 ? 'one of ' : ''}${nodeList(nodes, this.context.log)} with --from`,
+      );
     const release = this.transfer?.release ?? this.copy.machine.hold();
     this.transfer = { source, staged: new StagedSnapshot(this.service), release };
     const fetch = { epoch, source, last: NOWHERE, committed: NOWHERE, through: 0, needsSnapshot: true, resumeAfter: 0 };

@@ -1,7 +1,7 @@
 import { u32At } from '../../base/bytes.js';
 import { messageOf } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName, type NodeNames } from '../../base/node-list.js';
 import type { EntryFailures } from '../../host/contract/durability.js';
 import type { QuorumView } from '../../host/contract/plugin.js';
 import { bodyOf } from '../../client/protocol/packet.js';
@@ -27,6 +27,7 @@ export class FailedEntries implements EntryFailures {
   constructor(
     private readonly service: string,
     private readonly quorum: QuorumView,
+    private readonly names: NodeNames,
   ) {}
 
   get remedy(): string | undefined {
@@ -34,7 +35,7 @@ export class FailedEntries implements EntryFailures {
     if (failed === undefined) return undefined;
     const correct = `install a plugin that can apply it and run "chorale plugin restart ${service} --fresh"`;
     if (appliedBy.size > 0)
-      return `${correct}, or take the state of ${nodeList([...appliedBy])}: chorale plugin repair ${service}`;
+      return `${correct}, or take the state of ${nodeList([...appliedBy], this.names)}: chorale plugin repair ${service}`;
     return failed.isStart ? correct : `${correct}, or skip it: chorale plugin skip ${service} ${failed.revision}`;
   }
 
@@ -44,7 +45,8 @@ export class FailedEntries implements EntryFailures {
 
   /** Notes the failure, and returns the error that isolates the engine. */
   fail(entry: Uint8Array, position: Position, revision: number, thrown: unknown): Error {
-    const { call, message, cause } = thrown instanceof CallFailure ? thrown : new CallFailure(0, nameOf(entry), thrown);
+    const { call, message, cause } =
+      thrown instanceof CallFailure ? thrown : new CallFailure(0, nameOf(entry, this.names), thrown);
     this.failed = { skip: { ...position, call }, revision, isStart: u32At(entry, EntryField.KIND) === EntryKind.START };
     this.appliedBy.clear();
     const error = new Error(messageOf(cause), { cause });
@@ -68,7 +70,7 @@ export class FailedEntries implements EntryFailures {
     if (failed === undefined) return 'no entry has failed on this node; use a node whose status names one';
     if (failed.revision !== revision) return `the entry that has failed is revision ${failed.revision}`;
     if (failed.isStart) return `it is a membership change; ${this.remedy!}`;
-    if (appliedBy.size > 0) return `it has taken effect on ${nodeList([...appliedBy])}; ${this.remedy!}`;
+    if (appliedBy.size > 0) return `it has taken effect on ${nodeList([...appliedBy], this.names)}; ${this.remedy!}`;
     if (!this.quorum.quorate)
       return 'this node has no quorum, and the others may have applied it; reconnect them first';
     this.adopt([failed.skip]);
@@ -96,14 +98,14 @@ export class FailedEntries implements EntryFailures {
   }
 }
 
-function nameOf(entry: Uint8Array): string {
+function nameOf(entry: Uint8Array, names: NodeNames): string {
   const [kind, node] = [u32At(entry, EntryField.KIND), u32At(entry, EntryField.NODE)];
   if (kind === EntryKind.START) return 'a membership change';
   if (kind === EntryKind.EXPIRED) return 'an expiry';
-  if (kind !== EntryKind.OPERATION) return `the end of a client on node ${node}`;
+  if (kind !== EntryKind.OPERATION) return `the end of a client on node ${withName(node, names)}`;
   const body = entry.subarray(ENTRY_HEADER_BYTES);
   const connection = u32At(body, OperationField.CONNECTION);
   const client =
     connection === 0 ? 'the engine' : `client ${ownerId(node, u32At(body, OperationField.RUN), connection)}`;
-  return `operation ${operationOf(body)} of ${client} on node ${node}`;
+  return `operation ${operationOf(body)} of ${client} on node ${withName(node, names)}`;
 }

@@ -1,4 +1,4 @@
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, type NodeNames } from '../../base/node-list.js';
 import type { PeerState, PeerStates } from '../../base/peer-states.js';
 import { SERVICE_IDS, SHARED_SERVICE_ID } from '../../base/service-table.js';
 import { VOTER_SERVICES, authorityOf } from '../../host/authority/authority.js';
@@ -177,6 +177,7 @@ export function foundingDelay(
   service: string,
   reports: readonly Report[],
   ringMembers: readonly number[],
+  names: NodeNames,
 ): Availability | undefined {
   if (reports.some(isDamaged) || !reports.some(objects)) return undefined;
   const awaited = [...new Set(reports.flatMap((report) => report.awaited))].sort((a, b) => a - b);
@@ -186,6 +187,6 @@ export function foundingDelay(
     : "which ran outside this ring and may have the cluster's state; restart or reload Chorale there with the same nodes and key as here";
   return unavailable(
     'waiting',
-    `the members are empty, and are waiting for ${nodeList(awaited)}, ${cause}, or, to begin with an empty state, run on any member: chorale accept-loss ${service}`,
+    `the members are empty, and are waiting for ${nodeList(awaited, names)}, ${cause}, or, to begin with an empty state, run on any member: chorale accept-loss ${service}`,
   );
 }

@@ -1,3 +1,4 @@
+import { withName } from '../../base/node-list.js';
 import { TieRule, predatesProof } from './authority.js';
 import type { Plan } from './election.js';
 import { Epoch } from './epoch.js';
@@ -16,7 +17,10 @@ export function joinEpoch<S>(
   // Only an epoch that may lack earlier changes skips revisions.
   if (plan.start.minRevision > 0) {
     const origin = plan.isNewCluster ? 'a backup or a change of its id' : 'an accepted loss';
-    logger.log('warning', `Service ${service.name} goes on with the state of node ${plan.source}, after ${origin}`);
+    logger.log(
+      'warning',
+      `Service ${service.name} goes on with the state of node ${withName(plan.source, logger)}, after ${origin}`,
+    );
   }
   parts.divergence.beginEpoch(plan, reports);
   copy.machine.causal?.adopted(plan.last);
@@ -76,7 +80,7 @@ function storeCatchUp<S>({ copy }: ReplicaParts<S>, phases: PhaseControl<S>): vo
 function stopDivergedCopy<S>({ context, service, copy }: ReplicaParts<S>, phases: PhaseControl<S>, plan: Plan): void {
   context.log.log(
     'crit',
-    `Service ${service.name} stops on node ${context.nodeId} and keeps its files: it has committed changes that node ${plan.source} lacks. ` +
+    `Service ${service.name} stops on node ${withName(context.nodeId, context.log)} and keeps its files: it has committed changes that node ${withName(plan.source, context.log)} lacks. ` +
       'Check whether a node was started with an old copy of its state directory, and see chorale status',
   );
   copy.hasDiverged = true;

@@ -244,7 +244,7 @@ export class DurableMode<S> implements ReplicationMode {
     return this.operations.refusal('operations', operationOf(header));
   }
 
-  private service({ quorum, code }: PluginContext, operations: Operations): DurableService<S> {
+  private service({ quorum, code, log }: PluginContext, operations: Operations): DurableService<S> {
     const { engine, timekeeper } = this;
     const { expiries } = timekeeper;
     return {
@@ -253,7 +253,7 @@ export class DurableMode<S> implements ReplicationMode {
       expiries,
       timekeeper,
       operations,
-      failures: new FailedEntries(engine.name, quorum),
+      failures: new FailedEntries(engine.name, quorum, log),
       confidential: this.confidential,
       recordsOf: (stage) => engine.snapshot(stage),
       snapshot: (isForDigest) => {

@@ -1,4 +1,4 @@
-import { nodeList } from '../../base/node-list.js';
+import { NO_NAMES, nodeList } from '../../base/node-list.js';
 import { hasNodelists } from '../../migrations/log-rules/epoch-rules.js';
 import type { Code, Member } from './messages.proto.js';
 import type { EpochStart } from './wire.js';
@@ -82,7 +82,7 @@ export class Operations implements AgreedOperations {
   private explain(kind: 'operations' | 'calls', id: number): string | undefined {
     const lacking = this.nodesWithout(kind, id);
     if (lacking.length === 0) return undefined;
-    return `operation ${id} of service ${this.service} is missing on ${nodeList(lacking)}: upgrade the plugin there`;
+    return `operation ${id} of service ${this.service} is missing on ${nodeList(lacking, NO_NAMES)}: upgrade the plugin there`;
   }
 }
 

@@ -110,7 +110,7 @@ export function createParts<S>(
   const founding: Founding = new Founding(copy, rounds, () => candidacy.reported && phases.requestRound());
   const code = context.code && new DurableCode(context.code, copy, () => phases.updateAvailability());
   const candidacy = new Candidacy(copy, epochLease, { rounds, founding, handover, divergence, code });
-  const departures = new ReplicaDepartures(context, new Departures(service.name), {
+  const departures = new ReplicaDepartures(context, new Departures(service.name, context.log), {
     rounds,
     handover,
     copy,

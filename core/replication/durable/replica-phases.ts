@@ -1,3 +1,4 @@
+import { withName } from '../../base/node-list.js';
 import type { Configuration, MessageReceiver, RingId } from '../../base/ring.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
 import { bodyOf } from '../../client/protocol/packet.js';
@@ -213,7 +214,8 @@ export class ReplicaPhases<S> implements PhaseControl<S> {
     this.entryCopies = undefined;
     const all = takeReports(parts);
     const reports = code?.choose(all) ?? all;
-    const elected = reports.length > 0 ? elect(service.name, rounds.ringMembers, reports) : code!.exclusion;
+    const elected =
+      reports.length > 0 ? elect(service.name, rounds.ringMembers, reports, context.log) : code!.exclusion;
     const outcome = code?.complete(elected) ?? elected;
     const takesPart = reports.some(({ member }) => member.node === context.nodeId);
     const plan = 'epoch' in outcome ? outcome : undefined;
@@ -238,7 +240,10 @@ export class ReplicaPhases<S> implements PhaseControl<S> {
       parts.epochLease.isSupported = false;
     if (verdicts.onLease?.awaitsFencing && hadNoVerdict) verdicts.beginFencingTime();
     if (verdict !== undefined && verdict.text !== before?.text && needsOperator(verdict, this.isReportedAsUsed))
-      context.log.log('warning', `Service ${service.name} is unavailable on node ${context.nodeId}: ${verdict.text}`);
+      context.log.log(
+        'warning',
+        `Service ${service.name} is unavailable on node ${withName(context.nodeId, context.log)}: ${verdict.text}`,
+      );
     if (verdict !== undefined && candidacy.reported!.acceptsLoss) candidacy.endAcceptance(verdict.text);
     parts.founding.decided(all, plan !== undefined);
     this.updateAvailability();

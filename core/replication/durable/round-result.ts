@@ -29,7 +29,7 @@ export function beginLeaseWithoutDisks<S>(
   hasEpoch: boolean,
 ): Availability | undefined {
   const { ringMembers } = rounds;
-  const outcome = electWithoutDisks(service.name, ringMembers, reports);
+  const outcome = electWithoutDisks(service.name, ringMembers, reports, context.log);
   if (outcome === undefined || !('plan' in outcome)) return hasEpoch ? undefined : outcome;
   if (!context.quorum.quorate || !isMemberOf(outcome.plan, context.nodeId)) return undefined;
   epochLease.beginUnstored(outcome.plan, outcome.stored, copy.log.last.epoch, ringMembers);
@@ -49,5 +49,5 @@ export function exclusionOf<S>(
   if (!('epoch' in outcome)) return verdicts.withoutDisks === SERVING ? despiteLease(outcome) : outcome;
   // An epoch leaves a member out for one of three reasons: it has not read its disk, lacks quorum, or has another history.
   if (reports.some(({ member, loading }) => loading && member.node === context.nodeId)) return LOADING;
-  return candidacy.reported!.quorate ? foreignState(service.name, context.nodeId) : NO_QUORUM;
+  return candidacy.reported!.quorate ? foreignState(service.name, context.nodeId, context.log) : NO_QUORUM;
 }

@@ -1,5 +1,5 @@
 import { withWarnings, type Condition } from '../../base/conditions.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName } from '../../base/node-list.js';
 import type { DurabilityStatus } from '../../host/contract/durability.js';
 import { REPLICATION } from '../conditions.js';
 import type { Availability } from './availability.js';
@@ -39,6 +39,7 @@ export function statusOf<S>(
   const { epoch, availability, isUsed, faultsOfOthers } = sources;
   const { name } = copy.service;
   const { nodeId } = copy.context;
+  const node = withName(nodeId, copy.context.log);
   const { log, machine, damage } = copy;
   const { health, sizes } = log;
   const voters = machine.start?.voters;
@@ -47,7 +48,7 @@ export function statusOf<S>(
   const code = codeOf(availability);
   const warnings: Condition[] = [];
   if (stoppedNodes.length > 0)
-    warnings.push(REPLICATION.raise('durable-diverged', { name, nodes: nodeList(stoppedNodes) }));
+    warnings.push(REPLICATION.raise('durable-diverged', { name, nodes: nodeList(stoppedNodes, copy.context.log) }));
   if (dispute !== undefined)
     warnings.push(REPLICATION.raise('durable-states-differ', { name, difference: dispute.cause, remedy }));
   if (doubt !== undefined) warnings.push(REPLICATION.raise('durable-replay-differs', { name, doubt }));
@@ -56,14 +57,14 @@ export function statusOf<S>(
     warnings.push(REPLICATION.raise(code!, { name, cause: availability.text }));
   else if (epoch?.canCommit === false && isUsed)
     warnings.push(REPLICATION.raise('durable-refuses-changes', { name, cause: DISKS_FAIL }));
-  if (damage !== undefined) warnings.push(REPLICATION.raise('durable-state-damaged', { name, nodeId, damage }));
+  if (damage !== undefined) warnings.push(REPLICATION.raise('durable-state-damaged', { name, node, damage }));
   if (health.state !== 'ok') {
     const problem = health.problem === undefined ? '' : ` (${health.problem})`;
-    warnings.push(REPLICATION.raise('durable-disk-failing', { name, nodeId, state: health.state + problem }));
+    warnings.push(REPLICATION.raise('durable-disk-failing', { name, node, state: health.state + problem }));
   }
   if (isUsed && faultsOfOthers !== '')
     warnings.push(REPLICATION.raise('durable-member-not-counting', { name, cause: faultsOfOthers }));
-  if (log.space.isLow) warnings.push(REPLICATION.raise('durable-disk-nearly-full', { name, nodeId }));
+  if (log.space.isLow) warnings.push(REPLICATION.raise('durable-disk-nearly-full', { name, node }));
   return {
     state: availability.state,
     text: availability.text,

@@ -1,3 +1,4 @@
+import type { NodeNames } from '../../base/node-list.js';
 import type { Availability } from './availability.js';
 import { elect, withWorkingDisk, type Plan } from './election.js';
 import type { Voters } from './messages.proto.js';
@@ -20,12 +21,13 @@ export function electWithoutDisks(
   service: string,
   ringMembers: readonly number[],
   reports: readonly Report[],
+  names: NodeNames,
 ): UnstoredEpoch | Availability | undefined {
   const lacksDisk = (report: Report): boolean =>
     (report.lagging && !report.storing) || report.voters.some(({ witness }) => witness === nodeOf(report));
   if (!reports.some(lacksDisk)) return undefined;
   const assumed = reports.map((report) => ({ ...withWorkingDisk(report), voters: report.voters.map(withWitness) }));
-  const plan = elect(service, ringMembers, assumed);
+  const plan = elect(service, ringMembers, assumed, names);
   if (!('epoch' in plan)) return plan;
   // A new history excludes nobody until it is stored, unless the other half of a pair has stopped.
   if (plan.start.first && !reports.some(({ stopped }) => stopped !== undefined)) return undefined;

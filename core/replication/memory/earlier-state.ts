@@ -1,3 +1,4 @@
+import { withName } from '../../base/node-list.js';
 import { oneStep, type Steps } from '../../base/turns.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
@@ -41,7 +42,10 @@ export class EarlierState<S> {
   *loadInherited(kept: KeptState<S>): Steps {
     const { engine, context } = this;
     yield* this.install(kept, yield* copyOf(kept, engine));
-    context.log.log('notice', `Service ${engine.name} on node ${context.nodeId} has kept the state of its last engine`);
+    context.log.log(
+      'notice',
+      `Service ${engine.name} on node ${withName(context.nodeId, context.log)} has kept the state of its last engine`,
+    );
   }
 
   /** The owners ended when the snapshot was stored, and its deadlines have run since. */

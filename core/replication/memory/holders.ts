@@ -1,4 +1,4 @@
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName, type NodeNames } from '../../base/node-list.js';
 import { stays, type Departure, type DepartureAnswer } from '../../host/contract/departure.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
 import { NO_STATE } from '../transfer/hellos.js';
@@ -8,13 +8,17 @@ export class TransferHolders {
   lineages = new Map<string, readonly number[]>();
 
   /** A member uses what it has received only at the end. In a merge, every member lacks something. */
-  checkDeparture(departure: Departure, progress: number): DepartureAnswer {
+  checkDeparture(departure: Departure, progress: number, names: NodeNames): DepartureAnswer {
     const { holders } = this;
     const catchingUp = [...(this.lineages.get(NO_STATE) ?? []), ...(holders.length > 1 ? holders.flat() : [])];
     const answer = { catchingUp: catchingUp.sort((a, b) => a - b), progress };
     const lost = holders.find((nodes) => !nodes.some((node) => stays(departure, node)));
     if (lost === undefined) return answer;
-    return { ...answer, obstacle: `its state is still being transferred from ${nodeList(lost)}`, losesState: true };
+    return {
+      ...answer,
+      obstacle: `its state is still being transferred from ${nodeList(lost, names)}`,
+      losesState: true,
+    };
   }
 
   /** @param arrived the members that have brought a state to the next ring */
@@ -25,7 +29,7 @@ export class TransferHolders {
       if (nodes.some((node) => node === nodeId || arrived.includes(node))) continue;
       log.log(
         'error',
-        `Service ${service} on node ${nodeId} has lost the state of ${nodeList(nodes)}, which left during the ` +
+        `Service ${service} on node ${withName(nodeId, log)} has lost the state of ${nodeList(nodes, log)}, which left during the ` +
           'transfer. It returns only if that daemon still runs',
       );
     }
@@ -43,13 +47,13 @@ export class TransferHolders {
 
 /** The answer to a departure of all holders of a state that has something to keep. */
 export function checkLastHolders(
-  { cluster, ring }: PluginContext,
+  { cluster, ring, log }: PluginContext,
   departure: Departure,
   holders: readonly number[],
   storesState: boolean,
 ): DepartureAnswer {
   const others = [...(cluster?.rules().votes.keys() ?? [])].filter((node) => stays(departure, node));
-  const obstacle = `its state is only in the memory of ${nodeList(holders)}`;
+  const obstacle = `its state is only in the memory of ${nodeList(holders, log)}`;
   const isPermanent = others.length > 0 && others.every((node) => ring.servicesOf?.(node) !== undefined);
   // The others could not serve until this node returns with its snapshot.
   const isStored = departure.kind === 'stop' && storesState;

@@ -1,3 +1,4 @@
+import { withName } from '../../base/node-list.js';
 import type { Steps } from '../../base/turns.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
 import type { EnginePort } from '../mode.js';
@@ -9,7 +10,10 @@ export function* restoreHandles<S>(context: PluginContext, engine: EnginePort<S>
   const rules = engine.rejoinRules();
   const lost = rules === undefined ? engine.clients.known : yield* lostOwners(rules, engine.state(), handles);
   if (nodes.includes(context.nodeId)) {
-    context.log.log('notice', `Service ${engine.name} on node ${context.nodeId} was left out, and has joined again`);
+    context.log.log(
+      'notice',
+      `Service ${engine.name} on node ${withName(context.nodeId, context.log)} was left out, and has joined again`,
+    );
     endClients(context, engine, lost, 'the others have released what this client had');
   }
   const isBack = (owner: OwnerId): boolean => nodes.includes(nodeOfOwner(owner)) && !lost.has(owner);
@@ -22,10 +26,10 @@ export function* restoreHandles<S>(context: PluginContext, engine: EnginePort<S>
 }
 
 export function endClients<S>(
-  { nodeId }: PluginContext,
+  { nodeId, log }: PluginContext,
   { clients }: EnginePort<S>,
   owners: Iterable<OwnerId>,
   consequence: string,
 ): void {
-  clients.end(owners, `node ${nodeId} was left out of the cluster, so ${consequence}`);
+  clients.end(owners, `node ${withName(nodeId, log)} was left out of the cluster, so ${consequence}`);
 }

@@ -1,4 +1,4 @@
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withNames } from '../../base/node-list.js';
 import { formatRingId, type RingId } from '../../base/ring.js';
 import { finishSteps, oneStep, type Steps } from '../../base/turns.js';
 import { stays, type Departure, type DepartureAnswer } from '../../host/contract/departure.js';
@@ -59,7 +59,8 @@ export class Synchronization<S> {
 
   /** Undefined unless a transfer decides which members have the state. */
   checkDeparture(departure: Departure): DepartureAnswer | undefined {
-    if (this.catchUp.frozen) return this.holders.checkDeparture(departure, this.parts.transfer.current?.bytes ?? 0);
+    if (this.catchUp.frozen)
+      return this.holders.checkDeparture(departure, this.parts.transfer.current?.bytes ?? 0, this.parts.context.log);
     if (this.join?.hasJoiners === true) return this.join.checkDeparture((node) => stays(departure, node));
     return this.isTransferring ? { obstacle: 'its state is being synchronized' } : undefined;
   }
@@ -273,7 +274,7 @@ export class Synchronization<S> {
     if (silent.length > 0) {
       context.log.log(
         'warning',
-        `node ${silent.join(', ')} is on the ring but no longer runs service ${engine.name}, so the resources of its clients are ` +
+        `node ${withNames(silent, context.log)} is on the ring but no longer runs service ${engine.name}, so the resources of its clients are ` +
           'released: see chorale status there',
       );
     }
@@ -287,7 +288,8 @@ export class Synchronization<S> {
     const { exceptions, laterHolders } = this.parts;
     if (exceptions === undefined || branches.length > 0) return;
     const failed = laterHolders.last.filter((node) => members.includes(node) && !hellos.has(node));
-    if (failed.length > 0) throw new Error(`${nodeList(failed)} had the state, and failed while it sent it`);
+    if (failed.length > 0)
+      throw new Error(`${nodeList(failed, this.parts.context.log)} had the state, and failed while it sent it`);
   }
 
   private *adopt(transferred: TransferResult<S>): Steps {

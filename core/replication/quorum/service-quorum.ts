@@ -1,6 +1,6 @@
 import type { Timer } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName, type NodeNames } from '../../base/node-list.js';
 import { authorityOf, type Authority } from '../../host/authority/authority.js';
 import { UNLISTED } from '../../host/authority/lease-times.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
@@ -131,7 +131,7 @@ export class ServiceQuorum {
     if (ring === undefined) return [];
     const { name } = engine;
     const cause = this.isOpen || (this.isRequired && !this.authority.provider.quorate) ? undefined : this.cause;
-    const nodes = nodeList(ring.unguarded);
+    const nodes = nodeList(ring.unguarded, this.context.log);
     return [
       ...(cause === undefined ? [] : [REPLICATION.raise('memory-state-unavailable', { name, cause })]),
       ...(this.isRequired && ring.unguarded.length > 0
@@ -180,7 +180,10 @@ export class ServiceQuorum {
     const { cause, context } = this;
     if (cause === undefined || cause === this.loggedCause) return;
     this.loggedCause = cause;
-    context.log.log('notice', `The calls of service ${this.engine.name} wait on node ${context.nodeId}: ${cause}`);
+    context.log.log(
+      'notice',
+      `The calls of service ${this.engine.name} wait on node ${withName(context.nodeId, context.log)}: ${cause}`,
+    );
   }
 
   applied(sender: number, isChange: boolean): void {
@@ -293,7 +296,7 @@ export class ServiceQuorum {
     const { obstacle } = this.authority;
     if (obstacle !== undefined || awaited.length === 0) return obstacle ?? stored;
     const remedy = `to go on without those changes, run on any member: chorale accept-loss ${engine.name}`;
-    return `${absentList(awaited)} may have later changes; start or reconnect it, or, ${remedy}`;
+    return `${absentList(awaited, this.context.log)} may have later changes; start or reconnect it, or, ${remedy}`;
   }
 
   /** The absent nodes that may have acknowledged changes which all members lack. */
@@ -375,10 +378,10 @@ export class ServiceQuorum {
   private logLoss({ lost }: CurrentRing): void {
     if (lost === undefined || !lost.hasData) return;
     const { log, nodeId } = this.context;
-    const start = `Service ${this.engine.name} on node ${nodeId} goes on without`;
+    const start = `Service ${this.engine.name} on node ${withName(nodeId, log)} goes on without`;
     const cause = lost.isAccepted ? 'an operator has accepted their loss' : 'it is fenced or removed';
     if (lost.absent.length > 0)
-      log.log('warning', `${start} the last changes of ${absentList(lost.absent)}, because ${cause}`);
+      log.log('warning', `${start} the last changes of ${absentList(lost.absent, log)}, because ${cause}`);
     else if (this.listener.snapshots() !== undefined)
       log.log('warning', `${start} its last state, because all nodes that had it have crashed or could not store it`);
   }
@@ -434,7 +437,7 @@ export class ServiceQuorum {
   }
 }
 
-function absentList(nodes: readonly number[]): string {
+function absentList(nodes: readonly number[], names: NodeNames): string {
   const known = nodes.filter((node) => node !== UNLISTED);
-  return known.length > 0 ? nodeList(known) : 'an absent node';
+  return known.length > 0 ? nodeList(known, names) : 'an absent node';
 }

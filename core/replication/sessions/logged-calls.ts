@@ -1,4 +1,5 @@
 import { rethrowViolation } from '../../base/invariant.js';
+import { withName, type NodeNames } from '../../base/node-list.js';
 import { recordedOperation } from '../../migrations/log-rules/recorded-texts.js';
 import { FIRST_PART_ID } from '../../client/protocol/rpc.js';
 import { ClusterError } from '../../client/protocol/sessions.js';
@@ -27,6 +28,7 @@ export class LoggedCalls {
     private readonly mode: DurableMode<SessionState>,
     private readonly parts: Parts,
     private readonly nodeId: number,
+    private readonly names: NodeNames,
   ) {}
 
   /** The call as it may be logged. */
@@ -67,7 +69,7 @@ export class LoggedCalls {
       if (thrown instanceof ClusterError || (thrown instanceof Error && thrown.name === 'MalformedMessage'))
         throw thrown;
       const { program, pid, node, satellite } = context.session;
-      const client = `${program || 'a client'} (pid ${pid}) on node ${satellite || node}`;
+      const client = `${program || 'a client'} (pid ${pid}) on node ${withName(satellite || node, this.names)}`;
       throw new CallFailure(this.count, `operation ${operation} of ${client}`, thrown);
     }
   }
@@ -78,7 +80,11 @@ export class LoggedCalls {
       this.parts.command(operation, body, context);
     } catch (thrown) {
       rethrowViolation(thrown);
-      throw new CallFailure(0, `operation ${operation} of the engine on node ${context.node}`, thrown);
+      throw new CallFailure(
+        0,
+        `operation ${operation} of the engine on node ${withName(context.node, this.names)}`,
+        thrown,
+      );
     }
   }
 

@@ -86,7 +86,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
   /** Changes wait here for the log and not in the client's connection, where they would delay its queries. */
   #forwarded: Forwarded[] = [];
   #isWaitingForRoom = false;
-  readonly #calls = new LoggedCalls(this[DURABLE]!, this.#parts, this.nodeId);
+  readonly #calls = new LoggedCalls(this[DURABLE]!, this.#parts, this.nodeId, this.log);
   readonly #admission: Admission<SessionState>;
   /** For the connections with a grant. */
   readonly #granted = new WeakMap<ClientEnd, GrantedSession>();

@@ -1,6 +1,6 @@
 import type { Timer } from '../../base/clock.js';
 import { messageOf } from '../../base/errors.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName } from '../../base/node-list.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
 import type { Retirement } from '../../host/contract/in-memory-replica.js';
 import type { PluginContext } from '../../host/contract/plugin.js';
@@ -108,14 +108,17 @@ export class StoredState<S> implements Snapshots {
     const { current, phase, engine, offerer } = this;
     if (current.length === 0) return undefined;
     if (offerer !== undefined)
-      return `node ${offerer} is loading its stored state; if that lasts, check the disk there`;
+      return `node ${withName(offerer, this.context.log)} is loading its stored state; if that lasts, check the disk there`;
     const unusable = current.filter(({ isInMemory }) => !isInMemory).map(({ node }) => node);
     if (unusable.length === 0) {
-      const nodes = nodeList(current.map(({ node }) => node));
+      const nodes = nodeList(
+        current.map(({ node }) => node),
+        this.context.log,
+      );
       return `the stored state of ${nodes} is being passed on and removed; if that lasts, check the disk there`;
     }
     if (phase.name === 'unusable') return `${this.describe(phase.cause)}; ${remedy(engine.name, 'here')}`;
-    return `the stored state of ${nodeList(unusable)} is unusable; ${remedy(engine.name, 'there')}`;
+    return `the stored state of ${nodeList(unusable, this.context.log)} is unusable; ${remedy(engine.name, 'there')}`;
   }
 
   /** Precedes the hello. */
@@ -179,7 +182,7 @@ export class StoredState<S> implements Snapshots {
   /** A holder that still serves makes this node's snapshot outdated, and will store its own. */
   applied(sender: number): void {
     if (this.phase.name !== 'writing' || sender === this.context.nodeId || this.hasRetired(sender)) return;
-    this.discard('notice', `node ${sender} still serves`);
+    this.discard('notice', `node ${withName(sender, this.context.log)} still serves`);
     this.endRetirement();
   }
 
@@ -309,11 +312,14 @@ export class StoredState<S> implements Snapshots {
   }
 
   private describe(cause: string): string {
-    return `the stored state of node ${this.context.nodeId} is unusable: ${cause}`;
+    return `the stored state of node ${withName(this.context.nodeId, this.context.log)} is unusable: ${cause}`;
   }
 
   private log(level: 'info' | 'notice' | 'warning' | 'error', text: string): void {
-    this.context.log.log(level, `Service ${this.engine.name} on node ${this.context.nodeId} ${text}`);
+    this.context.log.log(
+      level,
+      `Service ${this.engine.name} on node ${withName(this.context.nodeId, this.context.log)} ${text}`,
+    );
   }
 }
 

@@ -1,3 +1,4 @@
+import { withName, type NodeNames } from '../../base/node-list.js';
 import type { Deadline, Expiries } from '../expiries.js';
 import type { Chunk } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
@@ -24,13 +25,15 @@ export class Stage<S> {
     readonly state: S | undefined,
     private readonly engine: Pick<EnginePort<S>, 'load'>,
     private readonly expiries: Pick<Expiries, 'read'>,
+    private readonly names: NodeNames,
   ) {}
 
   add(chunk: Chunk): void {
     if (chunk.last) this.isComplete = true;
     if (this.state === undefined) return;
     for (const record of wholeRecords(chunk, this.fragments)) {
-      if (chunk.deadlines) loadFrom(this.sender, () => void this.deadlines.push(this.expiries.read(record)));
+      if (chunk.deadlines)
+        loadFrom(this.sender, this.names, () => void this.deadlines.push(this.expiries.read(record)));
       else if (this.delta !== undefined) this.delta.add(record);
       else this.load(record);
     }
@@ -40,7 +43,8 @@ export class Stage<S> {
   *loadInSteps(records: Iterable<SnapshotRecord<S> | undefined>): Generator<Step, void> {
     for (const record of records) {
       if (record === undefined) {
-        if (this.isComplete) throw new Error(`node ${this.sender} sent fewer records than it had listed`);
+        if (this.isComplete)
+          throw new Error(`node ${withName(this.sender, this.names)} sent fewer records than it had listed`);
         yield 'wait';
         continue;
       }
@@ -51,6 +55,6 @@ export class Stage<S> {
   }
 
   private load(record: Uint8Array): void {
-    loadFrom(this.sender, () => this.engine.load(this.state!, record));
+    loadFrom(this.sender, this.names, () => this.engine.load(this.state!, record));
   }
 }

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
 import type { Fencing } from '../../base/fencing.js';
+import { withName, type NodeNames } from '../../base/node-list.js';
 import { SUPERVISION } from './conditions.js';
 
 const FIRST_PAUSE_MS = 5000;
@@ -16,6 +17,7 @@ export function retryPauseMs(retries: number): number {
 /** @internal */
 export interface StopFailureFencingOptions {
   readonly clock: Clock;
+  readonly names: NodeNames;
   /** Undefined if this node does not run the fence service. */
   fencing(): Fencing | undefined;
   /** The members that run the manager, one of which sends each request. Default: all. */
@@ -48,7 +50,9 @@ export class StopFailureFencing {
   get warnings(): Condition[] {
     return [...this.options.failures()].flatMap(([node, name]) => {
       const obstacle = this.options.fencing()?.obstacleToRequest?.(node);
-      return obstacle === undefined ? [] : SUPERVISION.raise('workload-fencing-withheld', { node, name, obstacle });
+      return obstacle === undefined
+        ? []
+        : SUPERVISION.raise('workload-fencing-withheld', { node: withName(node, this.options.names), name, obstacle });
     });
   }
 

@@ -15,7 +15,7 @@ export type { KeyId } from './key-store.js';
 export type { CfgActions, CfgNetwork, NodeLinks, OwnLink, ReloadProgress } from './actions.js';
 
 const monitoring: PluginMonitoring<CfgEngine> = {
-  status: ({ evicted }) => ({ conditions: evicted.map((nodeId) => MEMBERSHIP.raise('node-too-old', { nodeId })) }),
+  status: ({ evicted }) => ({ conditions: evicted.map((node) => MEMBERSHIP.raise('node-too-old', { node })) }),
 };
 
 export function cfgPlugin(actions: CfgActions, network: CfgNetwork): Plugin {

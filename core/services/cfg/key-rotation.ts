@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
+import { withNames } from '../../base/node-list.js';
 import { KeyPhase, type KeyReport } from './protocol.js';
 import type { KeyId, KeyStore } from './key-store.js';
 
@@ -220,7 +221,7 @@ export class KeyRotation {
     if (waitingFor.length === 0) return;
     log.log(
       'warning',
-      `Key rotation waits for node ${waitingFor.join(', ')} to load key ${this.wanted}: ` +
+      `Key rotation waits for node ${withNames(waitingFor, log)} to load key ${this.wanted}: ` +
         'copy the key and the configuration there and reload, or restore the previous key here and reload',
     );
   }

@@ -4,6 +4,7 @@ import { CsErrorCode } from '../../base/errors.js';
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
+import { withName, type NodeNames } from '../../base/node-list.js';
 import { ReaderState } from '../../base/reader-state.js';
 import type { Departure, DepartureAnswer } from '../../host/contract/departure.js';
 import type { Client, RequestHandler } from '../../host/contract/client-handling.js';
@@ -94,6 +95,7 @@ export class CpgEngine implements ServiceEngine {
   protected readonly outbox: Outbox;
   private readonly buffers: ZeroCopyBuffers | undefined;
   readonly refusals: Refusals;
+  private readonly names: NodeNames;
   private readonly unknownSenders: Refusals;
   private readonly lists: Lists;
   /** The header and payload of the current event, reused for each. */
@@ -110,6 +112,7 @@ export class CpgEngine implements ServiceEngine {
       this.holds.groupChanged(group);
       this.slowReaders.groupChanged(group);
     });
+    this.names = logger;
     this.holds = new Holds(clock, logger);
     this.slowReaders = new SlowReaders(this.membership, clock, {
       isBusy: () => this.outbox.length > 0,
@@ -236,11 +239,11 @@ export class CpgEngine implements ServiceEngine {
   /** The others would count on a reset after `host_timeout`, which sbd omits if the daemon restarts within its watchdog timeout. */
   get obstacleToLeases(): string | undefined {
     const [node] = this.nodesOf(KNOWN_GROUPS.sbd);
-    return node === undefined ? undefined : `sbd runs on node ${node}`;
+    return node === undefined ? undefined : `sbd runs on node ${withName(node, this.names)}`;
   }
 
   checkDeparture(departure: Departure): DepartureAnswer {
-    return checkPacemaker(this.nodesOf(KNOWN_GROUPS.pacemakerController), departure);
+    return checkPacemaker(this.nodesOf(KNOWN_GROUPS.pacemakerController), departure, this.names);
   }
 
   dump() {
@@ -446,7 +449,9 @@ export class CpgEngine implements ServiceEngine {
     if (!group || group.connections.length === 0) return undefined;
     if (group.hasNode(sender)) return group;
     if (group.connections.some((connection) => connection.receives)) {
-      this.unknownSenders.note(`node ${sender} multicast to group ${group.text}, in which it has no process`);
+      this.unknownSenders.note(
+        `node ${withName(sender, this.names)} multicast to group ${group.text}, in which it has no process`,
+      );
     }
     return undefined;
   }

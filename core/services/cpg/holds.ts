@@ -2,6 +2,7 @@ import type { Clock, Timer } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
 import { RateLimit } from '../../base/log-limits.js';
 import type { Logger } from '../../base/logger.js';
+import { withName, type NodeNames } from '../../base/node-list.js';
 import { CPG } from './conditions.js';
 import { NO_PROCESS, holdKey, type Hold } from './hold-message.js';
 import type { Group } from './processes.js';
@@ -34,7 +35,7 @@ export class Holds {
   ) {}
 
   get conditions(): Condition[] {
-    return [...this.holds.values()].map(conditionOf);
+    return [...this.holds.values()].map((hold) => conditionOf(hold, this.log));
   }
 
   delivered(group: Group, { nodeId, pid, level }: Hold): void {
@@ -43,7 +44,8 @@ export class Holds {
     const key = holdKey(group.key, hold);
     const known = this.holds.get(key);
     const isNew = known === undefined || (known.level === 0 && level > 0);
-    if (isNew && this.logLimit.admits(`${level > 0} ${key}`, now)) this.log.log('warning', conditionOf(hold).text);
+    if (isNew && this.logLimit.admits(`${level > 0} ${key}`, now))
+      this.log.log('warning', conditionOf(hold, this.log).text);
     this.holds.set(key, hold);
     if (level > 0) {
       this.heldGroups.add(group);
@@ -102,7 +104,7 @@ export class Holds {
   }
 }
 
-function conditionOf({ group, nodeId, pid, level }: KnownHold): Condition {
-  const reader = pid === NO_PROCESS ? `satellite ${nodeId}` : `process ${pid} on node ${nodeId}`;
+function conditionOf({ group, nodeId, pid, level }: KnownHold, names: NodeNames): Condition {
+  const reader = pid === NO_PROCESS ? `satellite ${nodeId}` : `process ${pid} on node ${withName(nodeId, names)}`;
   return CPG.raise(level > 0 ? 'cpg-senders-held' : 'cpg-reader-behind', { group: group.text, reader });
 }

@@ -13,12 +13,12 @@ export const MAINTENANCE_CONDITIONS = defineConditions({
   },
   'node-draining': {
     severity: 'info',
-    text: 'node {node} is being drained{progress}: wait, or run "chorale node resume {node}"',
+    text: 'node {node} is being drained{progress}: wait, or run "chorale node resume {nodeId}"',
     notes: 'It names what the drain waits for.',
   },
   'node-drained': {
     severity: 'info',
-    text: 'node {node} is drained: restart it, or run "chorale node resume {node}"',
+    text: 'node {node} is drained: restart it, or run "chorale node resume {nodeId}"',
     notes: 'The node takes no workloads, and counts as gone for other drains.',
   },
   'node-stopping': {

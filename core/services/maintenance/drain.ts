@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName, type NodeNames } from '../../base/node-list.js';
 import { CatchUpWatch } from '../../host/stopping/catch-up-watch.js';
 import { describeObstacles, type ServiceAnswer } from '../../host/contract/departure.js';
 import type { StartCheck } from './contract.js';
@@ -12,6 +12,7 @@ const MAX_PROBLEM_LENGTH = 2000;
 
 export interface DrainDependencies {
   readonly clock: Clock;
+  readonly names: NodeNames;
   readonly members: Members;
   readonly queries: Queries;
   /** Missing if the drain is run for another node. */
@@ -90,12 +91,17 @@ export class Drain {
     if (refusal !== '') return answered(isRemoval, refusal);
     if (this.start !== undefined && this.start.problem !== '' && !isRemoval) {
       const { problem } = this.start;
-      if (problem === undefined) return this.enter(this.phase, `node ${this.node} checks that it could start again`);
+      if (problem === undefined)
+        return this.enter(
+          this.phase,
+          `node ${withName(this.node, this.dependencies.names)} checks that it could start again`,
+        );
       return answered(false, `it could not start again with its services (--no-start-check skips this): ${problem}`);
     }
     if (!answers.some(({ catchingUp }) => catchingUp?.length)) this.catchUps = new CatchUpWatch();
     const wait =
-      this.catchUps.running(answers, (node) => node !== this.node, clock.now()) || describeObstacles(answers);
+      this.catchUps.running(answers, (node) => node !== this.node, clock.now(), this.dependencies.names) ||
+      describeObstacles(answers);
     if (this.phase < DrainPhase.MOVING) return this.claimTurn(wait, isRemoval);
     if (wait === '') {
       this.enter(DrainPhase.DRAINED, '');
@@ -111,7 +117,8 @@ export class Drain {
   private claimTurn(wait: string, isRemoval: boolean): void {
     const claims = this.rivals(DrainPhase.CLAIMING);
     const ahead = [...this.rivals(DrainPhase.MOVING), ...claims.filter((node) => node < this.node)];
-    if (ahead.length > 0) return this.enter(DrainPhase.WAITING, `it is the turn of ${nodeList(ahead)}`);
+    if (ahead.length > 0)
+      return this.enter(DrainPhase.WAITING, `it is the turn of ${nodeList(ahead, this.dependencies.names)}`);
     if (wait !== '') return this.enter(DrainPhase.WAITING, wait);
     if (this.phase === DrainPhase.CLAIMING && claims.length > 0) return;
     this.enter(this.phase === DrainPhase.WAITING ? DrainPhase.CLAIMING : DrainPhase.MOVING, '');

@@ -1,4 +1,5 @@
 import type { Timer } from '../../base/clock.js';
+import { withName } from '../../base/node-list.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 import { stays, type Departure, type DepartureAnswer, type ServiceAnswer } from '../../host/contract/departure.js';
@@ -60,7 +61,9 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
   ) {
     const { ring, clock, nodeId } = context;
     this.outbox = new Outbox(ring, true);
-    this.queries = new Queries(clock, this.members, (query) => this.outbox.send(Fn.QUERY, Query.encode(query)));
+    this.queries = new Queries(clock, this.members, context.log, (query) =>
+      this.outbox.send(Fn.QUERY, Query.encode(query)),
+    );
     this.workloads = new Workloads(() => host().services);
     this.timer = clock.timer(() => this.proceed());
     this.stopPeers = new Stopping(context, this.members, this.queries, () => this.announce());
@@ -127,7 +130,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
   }
 
   stop(): void {
-    const cause = `the maintenance service has stopped on node ${this.context.nodeId}`;
+    const cause = `the maintenance service has stopped on node ${withName(this.context.nodeId, this.context.log)}`;
     this.outbox.close();
     // Nobody could end the drain of a node that goes on without this service.
     if (this.stopPeers.phase === StopPhase.RUNNING) for (const drain of this.drains.values()) drain.end();
@@ -187,7 +190,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
     );
     if (unanswered === undefined) return {};
     return {
-      obstacle: `service ${unanswered.name} runs neither on node ${nodeId}, which stores it, nor on a remaining one`,
+      obstacle: `service ${unanswered.name} runs neither on node ${withName(nodeId, this.context.log)}, which stores it, nor on a remaining one`,
     };
   }
 
@@ -246,6 +249,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
       members,
       queries,
       clock: context.clock,
+      names: context.log,
       workloads: node === context.nodeId ? this.workloads : undefined,
       changed: () => this.announce(),
       answered: (isRemoval, refusal) => {
@@ -264,10 +268,10 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
 
   private onQuery({ ring, id, nodes, kind, stopping }: Query, asker: number): void {
     const departure: Departure = { nodes, stopping, kind: kind === 'stop' || kind === 'removal' ? kind : 'failure' };
-    const answers = answersWithout(this.members.gone, departure, (one) => this.host().checkDeparture(one)).map(
-      (answer) => ({ ...answer, catchingUp: [...(answer.catchingUp ?? [])] }),
-    );
-    const { unloaded, running } = checkStoredStates(this.host(), this.context.nodeId, departure);
+    const answers = answersWithout(this.members.gone, departure, this.context.log, (one) =>
+      this.host().checkDeparture(one),
+    ).map((answer) => ({ ...answer, catchingUp: [...(answer.catchingUp ?? [])] }));
+    const { unloaded, running } = checkStoredStates(this.host(), this.context.nodeId, departure, this.context.log);
     this.outbox.send(Fn.REPLY, Reply.encode({ ring, asker, id, answers: [...answers, ...unloaded], running }));
   }
 
@@ -278,7 +282,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
     if (!this.members.requests.some(matches)) return;
     this.context.log.log(
       'notice',
-      `Node ${node} ${refusal === undefined ? 'is drained' : `is not drained: ${refusal}`}`,
+      `Node ${withName(node, this.context.log)} ${refusal === undefined ? 'is drained' : `is not drained: ${refusal}`}`,
     );
     if (refusal !== undefined && this.drains.get(node)?.state.phase !== DrainPhase.DRAINED) this.endDrain(node);
     if (!isRemoval) this.drains.get(node)?.forgetStart();
@@ -288,11 +292,14 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
   private onResume({ node }: Resume, sender: number): void {
     const { members, context } = this;
     if (members.drains.some((drain) => drain.node === node))
-      context.log.log('notice', `The drain of node ${node} ends at the request of node ${sender}`);
+      context.log.log(
+        'notice',
+        `The drain of node ${withName(node, context.log)} ends at the request of node ${withName(sender, context.log)}`,
+      );
     this.endDrain(node);
     this.endRequests(
       (request) => request.node === node,
-      `the drain was ended with "chorale node resume" on node ${sender}`,
+      `the drain was ended with "chorale node resume" on node ${withName(sender, context.log)}`,
     );
     if (sender !== context.nodeId) return;
     const done = this.resuming.shift();

@@ -38,7 +38,7 @@ export function failureTolerance({ members, context, host }: MaintenanceEngine):
   let tolerance = Math.max(0, nodes.length - 1);
   for (const service of host().services) {
     const blocks = (failed: number[]): boolean =>
-      answersOf(service, context.nodeId, { nodes: [...gone, ...failed], kind: 'failure' }).some(
+      answersOf(service, context.nodeId, { nodes: [...gone, ...failed], kind: 'failure' }, context.log).some(
         ({ obstacle }) => obstacle,
       );
     tolerance = blocks([]) ? 0 : toleratedFailures(nodes, blocks, tolerance);

@@ -1,6 +1,6 @@
 import { BELOW_WRAP, nextNumber } from '../../base/counters.js';
 import type { Clock, Timer } from '../../base/clock.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, type NodeNames } from '../../base/node-list.js';
 import type { Departure, ServiceAnswer } from '../../host/contract/departure.js';
 import { MAINTENANCE } from './contract.js';
 import type { Members } from './members.js';
@@ -28,6 +28,7 @@ export class Queries {
   constructor(
     private readonly clock: Clock,
     private readonly members: Members,
+    private readonly names: NodeNames,
     private readonly send: (query: Query) => void,
   ) {}
 
@@ -75,7 +76,7 @@ export class Queries {
   }
 
   private expire(id: number): void {
-    const silence = `there is no answer from ${nodeList(this.silent(this.pending.get(id)!))}`;
+    const silence = `there is no answer from ${nodeList(this.silent(this.pending.get(id)!), this.names)}`;
     this.finish(id, [{ service: MAINTENANCE, obstacle: this.members.isStable ? silence : RING_CHANGES }]);
   }
 
@@ -91,6 +92,7 @@ export class Queries {
 export function answersWithout(
   gone: readonly number[],
   departure: Departure,
+  names: NodeNames,
   check: (departure: Departure) => readonly ServiceAnswer[],
 ): readonly ServiceAnswer[] {
   const { nodes, kind, stopping = [] } = departure;
@@ -99,6 +101,6 @@ export function answersWithout(
   if (others.length === 0 || alone.some(({ isPermanent }) => isPermanent)) return alone;
   const all =
     kind === 'removal' ? { nodes, kind, stopping: [...stopping, ...others] } : { nodes: [...nodes, ...others], kind };
-  const obstacle = `it needs ${nodeList(others)}, which must first return from maintenance`;
+  const obstacle = `it needs ${nodeList(others, names)}, which must first return from maintenance`;
   return check(all).map((answer) => (answer.isPermanent ? { ...answer, obstacle, isPermanent: false } : answer));
 }

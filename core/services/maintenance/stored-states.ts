@@ -1,3 +1,4 @@
+import { withName, type NodeNames } from '../../base/node-list.js';
 import { stays, type Departure, type ServiceAnswer } from '../../host/contract/departure.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import { inMemoryReplicaOf } from '../../host/contract/in-memory-replica.js';
@@ -13,11 +14,12 @@ export function checkStoredStates(
   host: PluginHost,
   nodeId: number,
   departure: Departure,
+  names: NodeNames,
 ): { unloaded: Answer[]; running: string[] } {
   if (departure.kind !== 'removal') return { unloaded: [], running: [] };
   const used = host.services.filter(answersForState);
   return {
-    unloaded: departure.nodes.includes(nodeId) ? objectionsOf(host, nodeId) : [],
+    unloaded: departure.nodes.includes(nodeId) ? objectionsOf(host, nodeId, names) : [],
     running: stays(departure, nodeId) ? used.map(({ name }) => name) : [],
   };
 }
@@ -37,11 +39,11 @@ function answersForState({ ready, durability, engine }: HostedService): boolean 
   return durability?.status.isUsed ?? (replica?.storesState === true && replica.quorum?.isOpen === true);
 }
 
-function objectionsOf(host: PluginHost, nodeId: number): Answer[] {
+function objectionsOf(host: PluginHost, nodeId: number, names: NodeNames): Answer[] {
   const { storedStates } = host;
   const states = storedStates === undefined ? [] : storedStates.list();
   if (states === undefined) {
-    const obstacle = `node ${nodeId} cannot read its state directory: correct that, or stop the node to remove it with whatever it stores`;
+    const obstacle = `node ${withName(nodeId, names)} cannot read its state directory: correct that, or stop the node to remove it with whatever it stores`;
     return [{ service: MAINTENANCE, obstacle, catchingUp: [] }];
   }
   return states.flatMap(({ service, path, isSnapshot }) => {
@@ -49,7 +51,7 @@ function objectionsOf(host: PluginHost, nodeId: number): Answer[] {
     // An engine answers only for the state in its memory.
     if ((hosted?.ready && !isSnapshot) || hosted?.durability?.status.isUsed === false) return [];
     const obstacle =
-      `node ${nodeId} stores its state without running it, and no remaining node serves that state: ` +
+      `node ${withName(nodeId, names)} stores its state without running it, and no remaining node serves that state: ` +
       `load the service on all nodes, or delete ${path} there if it is no longer used`;
     const isPermanent = hosted === undefined && !host.isReserved(service);
     return { service, obstacle, isPermanent, losesState: true, isUnloaded: true, catchingUp: [] };

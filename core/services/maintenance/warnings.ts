@@ -1,5 +1,5 @@
 import type { Condition } from '../../base/conditions.js';
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, withName } from '../../base/node-list.js';
 import { MAINTENANCE_CONDITIONS } from './conditions.js';
 import type { MaintenanceEngine } from './engine.js';
 import { DrainPhase } from './messages.proto.js';
@@ -17,22 +17,26 @@ function serviceWarnings({ members, context, host }: MaintenanceEngine): Conditi
     .checkDeparture({ nodes: [], kind: 'stop' })
     .flatMap(({ service, obstacle, catchingUp }) => {
       if (catchingUp !== undefined)
-        return MAINTENANCE_CONDITIONS.raise('service-catching-up', { service, nodes: nodeList(catchingUp) });
+        return MAINTENANCE_CONDITIONS.raise('service-catching-up', {
+          service,
+          nodes: nodeList(catchingUp, context.log),
+        });
       const { state, durability } = host().service(service)!;
       const isReported = !context.quorum.quorate || state === 'failed' || Boolean(durability?.status.warnings.length);
       return isReported ? [] : MAINTENANCE_CONDITIONS.raise('service-not-ready', { service, obstacle: obstacle! });
     });
 }
 
-function plannedWork({ members: { drains, stopping } }: MaintenanceEngine): Condition[] {
+function plannedWork({ members: { drains, stopping }, context }: MaintenanceEngine): Condition[] {
+  const about = (nodeId: number) => ({ nodeId, node: withName(nodeId, context.log) });
   return [
-    ...stopping.map((node) => MAINTENANCE_CONDITIONS.raise('node-stopping', { node })),
+    ...stopping.map((node) => MAINTENANCE_CONDITIONS.raise('node-stopping', about(node))),
     ...drains
       .filter(({ node }) => !stopping.includes(node))
       .map(({ node, phase, text }) =>
         phase === DrainPhase.DRAINED
-          ? MAINTENANCE_CONDITIONS.raise('node-drained', { node })
-          : MAINTENANCE_CONDITIONS.raise('node-draining', { node, progress: text && ` (${text})` }),
+          ? MAINTENANCE_CONDITIONS.raise('node-drained', about(node))
+          : MAINTENANCE_CONDITIONS.raise('node-draining', { ...about(node), progress: text && ` (${text})` }),
       ),
   ];
 }

@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
+import { withName } from '../../base/node-list.js';
 import type { MessageReceiver } from '../../base/ring.js';
 import type { ServiceEngine } from '../../host/contract/service-engine.js';
 import type { ServiceRing } from '../../host/contract/service-ring.js';
@@ -85,8 +86,11 @@ export class PloadEngine implements ServiceEngine {
     const { logger, ring } = this.dependencies;
     if (this.wanted > 0) return;
     if (count === 0 || size > PLOAD_SIZE_LIMIT)
-      return logger.log('warning', `node ${sender} requested a load of ${count} messages of ${size} bytes: ignored`);
-    logger.log('warning', `node ${sender} started a load test; this daemon exits when it completes`);
+      return logger.log(
+        'warning',
+        `node ${withName(sender, logger)} requested a load of ${count} messages of ${size} bytes: ignored`,
+      );
+    logger.log('warning', `node ${withName(sender, logger)} started a load test; this daemon exits when it completes`);
     this.wanted = this.unsent = count;
     this.size = size;
     const parts = [new Uint8Array(Math.max(0, size - REQUEST_HEADER))];

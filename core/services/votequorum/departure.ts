@@ -1,4 +1,4 @@
-import { nodeList } from '../../base/node-list.js';
+import { nodeList, type NodeNames } from '../../base/node-list.js';
 import { sum } from '../../base/sum.js';
 import { stays, type Departure, type DepartureAnswer } from '../../host/contract/departure.js';
 import { NodeFlag } from './protocol.js';
@@ -11,6 +11,7 @@ export function checkVotes(
   electorate: Electorate,
   options: VotequorumOptions,
   isQuorate: boolean,
+  names: NodeNames,
 ): DepartureAnswer {
   const { present, members, quorum, qdevice, us } = electorate;
   const remaining = present.filter(({ nodeId }) => stays(departure, nodeId));
@@ -38,9 +39,14 @@ export function checkVotes(
   if (!mayReachQuorum || (isQuorate && best === total)) return { obstacle: count + remedy, isPermanent: true };
   const causes = [
     isQuorate ? count : 'the ring is not quorate',
-    ...(absent.length > 0 ? [`${nodeList(absent)} must return`] : []),
+    ...(absent.length > 0 ? [`${nodeList(absent, names)} must return`] : []),
     ...(unsupported.length > 0
-      ? [`the quorum device must vote on ${nodeList(unsupported.map(({ nodeId }) => nodeId))}`]
+      ? [
+          `the quorum device must vote on ${nodeList(
+            unsupported.map(({ nodeId }) => nodeId),
+            names,
+          )}`,
+        ]
       : []),
   ];
   return { obstacle: causes.join(', and ') };

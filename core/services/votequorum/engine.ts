@@ -3,6 +3,7 @@ import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { Ballot } from '../../base/leases.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage, type MessageView } from '../../base/message-view.js';
+import { nodeList, withName } from '../../base/node-list.js';
 import type { Store } from '../../base/store.js';
 import type { LiveVoting } from '../../base/voting.js';
 import type { Client, RequestHandler } from '../../host/contract/client-handling.js';
@@ -206,7 +207,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
 
   checkDeparture(departure: Departure): DepartureAnswer {
     if (this.synchronizing) return { obstacle: 'the votes are being counted' };
-    return checkVotes(departure, this.electorate, this.options, this.quorate);
+    return checkVotes(departure, this.electorate, this.options, this.quorate, this.dependencies.logger);
   }
 
   quorumRules(): QuorumRules {
@@ -395,7 +396,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   private loseIfTooFew(): void {
     const { reported, survivors, previousMembers, electorate, ringId } = this;
     if (!reported.quorate || electorate.wouldSuffice(survivors, previousMembers)) return;
-    const reason = `node ${this.us.nodeId} lost quorum: the surviving members (${survivors.join(' ')}) have too few votes`;
+    const reason = `node ${withName(this.us.nodeId, this.dependencies.logger)} lost quorum: there are too few votes on ${nodeList(survivors, this.dependencies.logger)}`;
     this.dependencies.logger.log('notice', `${reason}. It returns when a ring has enough votes`);
     // New nodes become members only after synchronization.
     const members = electorate.members.filter((node) => reported.members.includes(node));
@@ -422,7 +423,10 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     const { electorate, us } = this;
     const known = electorate.find(nodeId);
     const node = known ?? electorate.add(nodeId);
-    if (!node) throw new MalformedMessage(`node ${nodeId} exceeds the maximum number of ring members`);
+    if (!node)
+      throw new MalformedMessage(
+        `node ${withName(nodeId, this.dependencies.logger)} exceeds the maximum number of ring members`,
+      );
     const before = { ...node };
     const leaving = (flags & NodeFlag.LEAVING) !== 0;
     const theyAreQuorate = (flags & NodeFlag.QUORATE) !== 0;
@@ -437,7 +441,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     if (this.lastManStanding && votes > 1) {
       this.dependencies.logger.log(
         'warning',
-        `node ${nodeId} has ${votes} votes: last_man_standing works only if every node has one, and is disabled`,
+        `node ${withName(nodeId, this.dependencies.logger)} has ${votes} votes: last_man_standing works only if every node has one, and is disabled`,
       );
       this.lastManStanding = false;
       this.lastManTimer.stop();
@@ -452,7 +456,10 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   private qdeviceVotes(votes: number, sender: number): void {
     const { electorate } = this;
     const from = electorate.find(sender);
-    if (!from) throw new MalformedMessage(`node ${sender} announced its quorum device before its own votes`);
+    if (!from)
+      throw new MalformedMessage(
+        `node ${withName(sender, this.dependencies.logger)} announced its quorum device before its own votes`,
+      );
     const before = electorate.qdevice.votes;
     const adopt = !this.counting.quorate && (from.flags & NodeFlag.QUORATE) !== 0;
     electorate.qdevice.votes = adopt ? votes : Math.max(before, votes);

@@ -1,3 +1,4 @@
+import { withName } from '../../base/node-list.js';
 import type { RingState } from '../srp/ring-state.js';
 
 /** Beyond the time on the network, a running node passes the token on, or answers a JOIN, within these times. */
@@ -85,7 +86,7 @@ export class EndedProcesses {
     const times = (this.refuted.get(node)?.times ?? 0) + 1;
     const distrustMs = Math.min(DISTRUST_MS * 2 ** (times - 1), MAX_DISTRUST_MS);
     this.refuted.set(node, { times, until: this.ring.clock.now() + distrustMs });
-    const text = `Node ${node} answers although its TCP connection was closed: such reports about it are ignored for ${distrustMs / 1000} s.`;
+    const text = `Node ${withName(node, this.ring.logger)} answers although its TCP connection was closed: such reports about it are ignored for ${distrustMs / 1000} s.`;
     this.ring.logger.log('warning', text);
   }
 }

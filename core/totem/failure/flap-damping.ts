@@ -1,4 +1,5 @@
 import type { Ballot } from '../../base/leases.js';
+import { withName } from '../../base/node-list.js';
 import type { RingState, SingleRingOptions } from '../srp/ring-state.js';
 import type { HealthReport } from '../wire/health-report.js';
 
@@ -53,7 +54,7 @@ export class FlapDamping {
     this.neededSince = this.unconfirmedSince = Infinity;
     if (!this.ring.isWaiting) return;
     const text = `it rejoins when the others have answered reliably for ${RELIABLE_MS / 1000} s, or need it`;
-    logger.log('warning', `Node ${nodeId} has lost its lease twice within a minute: ${text}.`);
+    logger.log('warning', `Node ${withName(nodeId, logger)} has lost its lease twice within a minute: ${text}.`);
   }
 
   reportReceived(report: HealthReport, now: number): void {
@@ -74,7 +75,8 @@ export class FlapDamping {
     const now = this.ring.clock.now();
     this.unconfirmedSince = now - this.foreignAt > FOREIGN_GAP_MS ? now : Math.min(this.unconfirmedSince, now);
     this.foreignAt = now;
-    if (now - this.unconfirmedSince >= UNCONFIRMED_MS) this.end(`node ${from} does not report that it serves`);
+    if (now - this.unconfirmedSince >= UNCONFIRMED_MS)
+      this.end(`node ${withName(from, this.ring.logger)} does not report that it serves`);
   }
 
   private answered({ state, receptions }: HealthReport, before: number, now: number): void {
@@ -113,7 +115,7 @@ export class FlapDamping {
 
   private end(why: string): void {
     this.ring.isWaiting = false;
-    this.ring.logger.log('notice', `Node ${this.ring.nodeId} waits no longer: ${why}.`);
+    this.ring.logger.log('notice', `Node ${withName(this.ring.nodeId, this.ring.logger)} waits no longer: ${why}.`);
     this.ended();
   }
 }

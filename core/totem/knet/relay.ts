@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
+import { withName } from '../../base/node-list.js';
 import type { FrameMemory } from '../net/frame-memory.js';
 import type { RelayRoutes } from '../net/lease-relay.js';
 import type { HostLink } from './host-link.js';
@@ -159,7 +160,10 @@ export class Relay {
     const own = owner.obstacle?.();
     links.withholdsRelay = own !== undefined;
     this.obstacle =
-      own ?? (lacking === undefined ? undefined : `node ${lacking} is Corosync, runs DRBD, or has no totem.relay`);
+      own ??
+      (lacking === undefined
+        ? undefined
+        : `node ${withName(lacking, this.dependencies.log)} is Corosync, runs DRBD, or has no totem.relay`);
     const isInForce = this.links.options.relay !== undefined && this.obstacle === undefined;
     if (isInForce === this.isInForce) return;
     this.isInForce = isInForce;
@@ -234,8 +238,14 @@ export class Relay {
     if (path.via === before) return;
     host.wasReached = true;
     this.links.choose();
-    const text = path.via === undefined ? 'are no longer relayed' : `are relayed by node ${path.via.host.nodeId}`;
-    this.dependencies.log.log(before === undefined ? 'warning' : 'notice', `Packets to node ${nodeId} ${text}`);
+    const text =
+      path.via === undefined
+        ? 'are no longer relayed'
+        : `are relayed by node ${withName(path.via.host.nodeId, this.dependencies.log)}`;
+    this.dependencies.log.log(
+      before === undefined ? 'warning' : 'notice',
+      `Packets to node ${withName(nodeId, this.dependencies.log)} ${text}`,
+    );
     this.owner.routesChanged?.(this.routes);
     // One fault often breaks several paths, and the token takes only one of them.
     if (path.via !== undefined) for (const other of this.links.hosts.keys()) this.suspect(other);

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
+import { withName } from '../../base/node-list.js';
 import { MAX_VERBS_PEERS, type VerbsPlace } from '../../platform/native-verbs.js';
 import type { FrameMemory } from './frame-memory.js';
 import type { LinkSocket, PacketBatch } from './link-socket.js';
@@ -155,7 +156,7 @@ export class VerbsNeighbours {
   private problemOf({ nodeId }: Neighbour, handshake: Handshake | undefined): string | undefined {
     if (handshake === undefined) return 'does not use RDMA: set "transport: iba" on every node';
     if (handshake.nodeId !== nodeId)
-      return `identifies itself as node ${handshake.nodeId}: make the nodelist the same on all nodes`;
+      return `identifies itself as node ${withName(handshake.nodeId, this.dependencies.log)}: make the nodelist the same on all nodes`;
     if (this.own !== undefined && handshake.isEthernet !== this.own.isEthernet)
       return `is on ${handshake.isEthernet ? 'Ethernet' : 'InfiniBand'} and this node is not: give both nodes addresses on the same network`;
     return undefined;

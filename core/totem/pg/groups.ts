@@ -2,6 +2,7 @@ import { sameBytes } from '../../base/bytes.js';
 import { MalformedMessage, MessageView } from '../../base/message-view.js';
 import type { Logger } from '../../base/logger.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
+import { withName } from '../../base/node-list.js';
 import type { MessageReceiver } from '../../base/ring.js';
 import type { PackingCounters } from './counters.js';
 import { LENGTH_BYTES } from './packet.js';
@@ -125,7 +126,10 @@ export class GroupTable {
   private malformed(sender: number, why: string): void {
     const count = ++this.counters.malformedMessages;
     if (isPowerOfTwo(count)) {
-      this.logger.log('warning', `Dropped a message of node ${sender}: ${why} (${count} malformed messages so far)`);
+      this.logger.log(
+        'warning',
+        `Dropped a message of node ${withName(sender, this.logger)}: ${why} (${count} malformed messages so far)`,
+      );
     }
   }
 }

@@ -1,5 +1,6 @@
 import type { Logger } from '../../base/logger.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
+import { withName } from '../../base/node-list.js';
 import type { FrameMemory } from '../net/frame-memory.js';
 import { Assembly, BufferPool } from './assembly.js';
 import { MCAST_HEADER_BYTES, mcastOriginator } from '../wire/mcast.js';
@@ -202,7 +203,7 @@ export class Receiver {
     if (isPowerOfTwo(count)) {
       this.logger.log(
         'warning',
-        `Discarded a frame from node ${sender}: it continues fragment ${continuation}, but fragment ` +
+        `Discarded a frame from node ${withName(sender, this.logger)}: it continues fragment ${continuation}, but fragment ` +
           `${assembly.lastFragment} was the last (${count} frames so far)`,
       );
     }
@@ -212,7 +213,10 @@ export class Receiver {
   private drop(sender: number, why: string): void {
     const count = ++this.counters.malformedFrames;
     if (isPowerOfTwo(count)) {
-      this.logger.log('warning', `Dropped a frame of node ${sender}: ${why} (${count} frames so far)`);
+      this.logger.log(
+        'warning',
+        `Dropped a frame of node ${withName(sender, this.logger)}: ${why} (${count} frames so far)`,
+      );
     }
   }
 }

@@ -1,3 +1,4 @@
+import { withName } from '../../base/node-list.js';
 import { sameRing, type RingId } from '../../base/ring.js';
 import { encodeCommitToken, type CommitEntry, type CommitToken } from '../wire/membership.js';
 import { candidates } from './membership.js';
@@ -77,7 +78,7 @@ export function sendCommitToken(ring: RingState, token: CommitToken): void {
   if (!ring.transport.unicast(ring.storedToken, ring.storedTokenBytes, ring.tokenTarget)) {
     ring.logger.log(
       'error',
-      `The commit token of ring ${ring.ringText} cannot be sent to node ${ring.tokenTarget}, which is not in this node's nodelist: ` +
+      `The commit token of ring ${ring.ringText} cannot be sent to node ${withName(ring.tokenTarget, ring.logger)}, which is not in this node's nodelist: ` +
         'make the nodelist the same on all nodes.',
     );
   }

@@ -1,5 +1,6 @@
 import { invariant } from '../../base/invariant.js';
 import type { Timer } from '../../base/clock.js';
+import { withName } from '../../base/node-list.js';
 import { sameRing } from '../../base/ring.js';
 import { Contact } from '../failure/contact.js';
 import { HealthReports } from '../failure/health-reports.js';
@@ -289,7 +290,10 @@ export class RingPhases {
 
   private failedToReceive(order: RingOrder): void {
     const { ring } = this;
-    ring.logger.log('error', `FAILED TO RECEIVE: node ${ring.nodeId} leaves the ring: ${this.stall.leave(order)}.`);
+    ring.logger.log(
+      'error',
+      `FAILED TO RECEIVE: node ${withName(ring.nodeId, ring.logger)} leaves the ring: ${this.stall.leave(order)}.`,
+    );
     ring.failedToReceive = true;
     this.excluded.hasReceiveFailure = true;
     ring.failedList.add(ring.nodeId);

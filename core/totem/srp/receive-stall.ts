@@ -1,3 +1,4 @@
+import { withName } from '../../base/node-list.js';
 import { MCAST_HEADER_BYTES } from '../wire/mcast.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
@@ -61,7 +62,7 @@ export class ReceiveStall {
     const isStuck = visits > MIN_VISITS && ring.clock.now() - since > NOTICEABLE_MS;
     if (ring.phase !== 'operational' || !isStuck) return left || undefined;
     if (this.who === ring.nodeId) return this.describe(ring.order);
-    return `node ${this.who} does not receive retransmitted messages: see the log and the status of that node`;
+    return `node ${withName(this.who, ring.logger)} does not receive retransmitted messages: see the log and the status of that node`;
   }
 
   private hasLasted(share: number): boolean {

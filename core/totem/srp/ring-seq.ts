@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/errors.js';
+import { withName } from '../../base/node-list.js';
 import type { Kept } from '../../base/store.js';
 import type { RingId } from '../../base/ring.js';
 import { readU64, writeU64 } from '../wire/header.js';
@@ -133,7 +134,10 @@ export class RingSequences {
         this.refused = false;
       } catch (error) {
         if (!this.refused)
-          logger.log('error', `The ring id of node ${nodeId} cannot be stored: ${messageOf(error)}. The node goes on.`);
+          logger.log(
+            'error',
+            `The ring id of node ${withName(nodeId, logger)} cannot be stored: ${messageOf(error)}. The node goes on.`,
+          );
         this.refused = true;
       }
     }

@@ -1,4 +1,5 @@
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
+import { withName } from 'chorale/sdk/internal';
 import { timeoutIn } from '../configuration/agents.js';
 import type { AgentTimeout } from '../configuration/types.js';
 import type { Cluster, Component, Group, Unit } from '../model/entities.js';
@@ -134,7 +135,10 @@ export class Handover {
     const isPrivate = duty.privateModel !== undefined;
     if (this.progresses(groups, !isPrivate && !isRecorded())) return;
     const next = isPrivate ? 'ends its remaining components' : 'stops its components without a switchover';
-    log.log('warning', `Node ${nodeId} ${next}: ${this.step ?? 'their SGs wait for another node or for a repair'}`);
+    log.log(
+      'warning',
+      `Node ${withName(nodeId, log)} ${next}: ${this.step ?? 'their SGs wait for another node or for a repair'}`,
+    );
     this.restartTimeouts();
     if (isPrivate) duty.gate.close();
     else duty.stopPrivately(model()!);
@@ -151,7 +155,9 @@ export class Handover {
       const short = groups.find(({ name, instances }) => instances.filter(isServed).length < required.get(name)!);
       if (short !== undefined && this.progresses(groups, false)) return;
       const reason = short?.state.lastError === undefined ? '' : `${short.state.lastError}; `;
-      problem = short && `no other node has taken over ${short.name} from node ${nodeId}: ${reason}see "chorale amf"`;
+      problem =
+        short &&
+        `no other node has taken over ${short.name} from node ${withName(nodeId, this.dependencies.log)}: ${reason}see "chorale amf"`;
     }
     this.drain = this.step = undefined;
     done(problem);

@@ -1,4 +1,5 @@
 import type { Ballot, Configuration, Logger, QuorumReport, QuorumRules, RingId } from 'chorale/sdk/engine';
+import { withName } from 'chorale/sdk/internal';
 import { LeaveReason, NodeState, VERSION } from '../libcman/protocol.js';
 import type { CmanConfiguration } from './configuration.js';
 import { votingDeviceOf, type QuorumDevice } from './device.js';
@@ -171,7 +172,7 @@ export class Membership {
     const mismatch = this.mismatchOf(transition);
     if (mismatch !== undefined) {
       const advice = 'give all nodes of the ring the same configuration';
-      return this.log.log('error', `node ${sender} ${mismatch}: it is not a member; ${advice}`);
+      return this.log.log('error', `node ${withName(sender, this.log)} ${mismatch}: it is not a member; ${advice}`);
     }
     if (!isNewcomer(transition)) this.clusterVersion = Math.max(this.clusterVersion, configVersion);
     this.undecided.delete(node);
@@ -374,7 +375,7 @@ export class Membership {
     const others = this.disallowed.filter((one) => one !== node);
     if (this.isFirst && transition.seesDisallowed && others.length === 0) {
       this.listener.end(
-        `node ${node.id} sees nodes that it has disallowed, and this node does not: restart the cluster`,
+        `node ${withName(node.id, this.log)} sees nodes that it has disallowed, and this node does not: restart the cluster`,
       );
       return true;
     }
@@ -383,7 +384,10 @@ export class Membership {
       (transition.isFirst && others.length > 0);
     if (!isRefused) return false;
     node.state = NodeState.DISALLOWED;
-    this.log.log('error', `node ${node.id} has joined with existing state and is disallowed: restart it`);
+    this.log.log(
+      'error',
+      `node ${withName(node.id, this.log)} has joined with existing state and is disallowed: restart it`,
+    );
     if (this.isQuorate && !(configuration.twoNode && node.id < own.id)) this.kill(node, KillReason.REJOINED);
     this.recount(false);
     return true;
@@ -450,7 +454,7 @@ export class Membership {
     if (!this.reported.quorate) return;
     this.log.log(
       'notice',
-      `node ${this.own.id} cannot count on enough votes: quorum is lost until they are on one ring again`,
+      `node ${withName(this.own.id, this.log)} cannot count on enough votes: quorum is lost until they are on one ring again`,
     );
     this.report({ ...this.reported, quorate: false, interim: true });
   }

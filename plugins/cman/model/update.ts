@@ -1,4 +1,5 @@
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
+import { withName } from 'chorale/sdk/internal';
 import type { RingLink } from '../ring-link.js';
 import { digestsDiffer } from './document-of.js';
 import type { Membership } from './membership.js';
@@ -204,7 +205,9 @@ export class ConfigurationUpdates {
 
   private drop({ version, refusals, isWaitedFor }: Round): void {
     this.end();
-    const causes = [...refusals].map(([node, problem]) => `node ${node}: ${problem}`).join('; ');
+    const causes = [...refusals]
+      .map(([node, problem]) => `node ${withName(node, this.dependencies.log)}: ${problem}`)
+      .join('; ');
     const text = `no node uses version ${version} of the configuration, because not all can. ${causes}`;
     this.dependencies.log.log('error', text);
     if (isWaitedFor) this.finish(text);

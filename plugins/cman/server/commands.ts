@@ -1,5 +1,6 @@
 import type { Clock, Logger } from 'chorale/sdk/engine';
 import { concat } from 'chorale/sdk/library';
+import { withName } from 'chorale/sdk/internal';
 import { Fields, hasBit, numbers } from '../libcman/fields.js';
 import { reply, type Packet } from '../libcman/packet.js';
 import {
@@ -346,7 +347,7 @@ export class Commands {
       if (configuration().version <= running) problem ??= `its config_version is not above ${running}: raise it`;
       // libcman's reply has no room for the cause.
       if (problem !== undefined)
-        log.log('warning', `node ${membership.own.id} has not reloaded its configuration: ${problem}`);
+        log.log('warning', `node ${withName(membership.own.id, log)} has not reloaded its configuration: ${problem}`);
       program.write(reply(Command.SET_VERSION, problem === undefined ? 0 : NOT_RELOADED));
     });
     return undefined;

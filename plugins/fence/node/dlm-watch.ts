@@ -1,4 +1,4 @@
-import { KNOWN_GROUPS, type ProcessGroups } from 'chorale/sdk/internal';
+import { KNOWN_GROUPS, withName, type ProcessGroups } from 'chorale/sdk/internal';
 import type { Timer } from 'chorale/sdk/engine';
 import type { Dependencies } from './dependencies.js';
 import { nodesIn } from './other-fencers.js';
@@ -34,7 +34,7 @@ export class DlmWatch {
     if (isNeeded && before === undefined)
       log.log(
         'notice',
-        `Node ${nodeId} turns leases off, because with DLM a brief pause would get a node fenced. To keep them, write post_fail_delay`,
+        `Node ${withName(nodeId, log)} turns leases off, because with DLM a brief pause would get a node fenced. To keep them, write post_fail_delay`,
       );
   }
 

@@ -1,4 +1,5 @@
 import type { Timer } from 'chorale/sdk/engine';
+import { withName } from 'chorale/sdk/internal';
 import { fenceNode, type Outcome } from '../agents/actions.js';
 import { AttemptProgress } from '../agents/power-cycle.js';
 import type { ConfiguredNode } from '../configuration/types.js';
@@ -100,7 +101,7 @@ export class OwnAttempts {
     progress.isEnding = true;
     if (progress.isCycling)
       return log.log('notice', `the power cycle of ${node.name} runs to its end, although ${cause}`);
-    log.log('warning', `fencing of node ${node.nodeId} is cancelled: ${cause}`);
+    log.log('warning', `fencing of node ${withName(node.nodeId, log)} is cancelled: ${cause}`);
     attempt.kill?.();
     this.ended(id, attempt, { ok: false, text: '' });
   }

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { silentLogger } from '../../../core/base/logger.js';
 import { InvariantViolation, invariant } from '../../../core/base/invariant.js';
 import { Guarantee } from '../../../core/base/ring.js';
 import type { PluginContext } from '../../../core/host/contract/plugin.js';
@@ -17,7 +18,12 @@ const EMPTY = new Uint8Array(0);
 
 /** The transfer of node 1, which has no state and has received the hello of node 2, which has. */
 function receiver(load: () => void = () => undefined): StateTransfer<object> {
-  const context = { nodeId: 1, machine: { epochNs: () => 1_000_000n }, ring: { multicast: () => true } };
+  const context = {
+    nodeId: 1,
+    log: silentLogger,
+    machine: { epochNs: () => 1_000_000n },
+    ring: { multicast: () => true },
+  };
   const engine: Partial<EnginePort<object>> = {
     run: 1,
     generation: 0,

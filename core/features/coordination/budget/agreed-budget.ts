@@ -1,5 +1,6 @@
 import { HEAP_SHARES, MAX_HEAP_BYTES } from '../../../base/ais-limits.js';
 import { BUDGET_BYTES } from '../../../base/budget-settings.js';
+import { withName } from '../../../base/node-list.js';
 import type { PluginContext } from '../../../host/contract/plugin.js';
 import type { Participant } from '../../../replication/state-transfer.js';
 import { BudgetAnnouncement } from './announcement.proto.js';
@@ -31,7 +32,7 @@ export class AgreedBudget {
   private last: { participants: unknown; defaultBytes: number; isKnown: boolean; budget: Budget } | undefined;
 
   constructor(
-    private readonly context: PluginContext,
+    readonly context: PluginContext,
     readonly host: BudgetHost,
   ) {
     this.own = this.read(0);
@@ -107,7 +108,10 @@ export class AgreedBudget {
     if (stored === undefined) return 0;
     const bytes = typeof stored === 'bigint' ? Number(stored) : stored;
     if (typeof bytes === 'number' && Number.isInteger(bytes) && bytes >= min && bytes <= max) return bytes;
-    log.log('warning', `Node ${nodeId} ignores ${this.host.setting} in cmap: set an integer from ${min} to ${max}`);
+    log.log(
+      'warning',
+      `Node ${withName(nodeId, log)} ignores ${this.host.setting} in cmap: set an integer from ${min} to ${max}`,
+    );
     return previous;
   }
 }

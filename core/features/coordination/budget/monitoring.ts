@@ -19,10 +19,15 @@ export const BUDGET_METRICS = [
   ),
 ];
 
-export function budgetConditions({ budget: { current, shared, settings, host }, used }: Budgeted): Condition[] {
+export function budgetConditions({
+  budget: { current, shared, settings, host, context },
+  used,
+}: Budgeted): Condition[] {
   const { subject, setting } = host;
   const { share, limit } = fullnessOf({ ...current, shared }, used);
-  const values = Array.from(settings, ([bytes, nodes]) => `${sizeText(bytes)} on ${nodeList(nodes)}`).join(', and ');
+  const values = Array.from(settings, ([bytes, nodes]) => `${sizeText(bytes)} on ${nodeList(nodes, context.log)}`).join(
+    ', and ',
+  );
   const conditions: Condition[] = [];
   if (share >= NEARLY_FULL)
     conditions.push(REPLICATION.raise('budget-nearly-full', { subject, percent: Math.floor(100 * share), limit }));

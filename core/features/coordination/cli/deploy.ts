@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Command } from 'commander';
 import { CsError, CsErrorCode } from '../../../base/errors.js';
-import { nodeList } from '../../../base/node-list.js';
+import { NO_NAMES, nodeList } from '../../../base/node-list.js';
 import { printable } from '../../../base/printable.js';
 import { ControlClient } from '../../../client/control-client.js';
 import { askDeployments } from '../../../client/deployments.js';
@@ -102,8 +102,8 @@ function unknownIfLost(error: unknown): never {
 
 function report({ io }: Context, options: JsonOption, { service, release, nodes, notes }: ChangeResult): void {
   const text = release
-    ? `Service ${service} serves ${describeBundle(release)} on ${nodeList(nodes)}.`
-    : `Service ${service} and its state are deleted on ${nodeList(nodes)}.`;
+    ? `Service ${service} serves ${describeBundle(release)} on ${nodeList(nodes, NO_NAMES)}.`
+    : `Service ${service} and its state are deleted on ${nodeList(nodes, NO_NAMES)}.`;
   if (options.json) for (const note of notes) if (note.startsWith('Warning: ')) io.err(note);
   done(io, options, [text, ...notes].join('\n'), { service, ...release, nodes });
 }

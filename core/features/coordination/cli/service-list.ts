@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { nodeList } from '../../../base/node-list.js';
+import { NO_NAMES, nodeList } from '../../../base/node-list.js';
 import { printable } from '../../../base/printable.js';
 import { askDeployments } from '../../../client/deployments.js';
 import type { CommandContext } from '../../../client/command/command-io.js';
@@ -61,7 +61,7 @@ function statesOf(members: readonly MemberView[]): string {
     .filter((member) => members.find((other) => isSame(member, other)) === member)
     .map((member) => {
       const nodes = members.filter((other) => isSame(member, other)).map(({ nodeId }) => nodeId);
-      return `${member.state} on ${nodeList(nodes)}${member.text === undefined ? '' : ` (${member.text})`}`;
+      return `${member.state} on ${nodeList(nodes, NO_NAMES)}${member.text === undefined ? '' : ` (${member.text})`}`;
     })
     .join('; ');
 }

@@ -1,4 +1,5 @@
 import { concat, sameBytes } from '../../../base/bytes.js';
+import { withName } from '../../../base/node-list.js';
 import { logsBundles } from '../../../migrations/log-rules/epoch-rules.js';
 import { Nothing, ordered } from '../../../client/protocol/operations.js';
 import { Raw } from '../../../client/protocol/sessions.js';
@@ -154,7 +155,10 @@ export class CodeAgreement {
     if (isMigrating || warning === this.loggedWarning) return;
     this.loggedWarning = warning;
     if (warning !== undefined)
-      this.host.context.log.log('warning', `Service ${this.host.name} on node ${this.nodeId}: ${warning}`);
+      this.host.context.log.log(
+        'warning',
+        `Service ${this.host.name} on node ${withName(this.nodeId, this.host.context.log)}: ${warning}`,
+      );
   }
 
   private get replica() {

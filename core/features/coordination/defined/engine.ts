@@ -255,7 +255,13 @@ export class DefinedEngine extends SessionEngine {
     const { name, current } = this;
     if (this.isMigrating && this.candidates.length > 0)
       return { obstacle: `the state is being migrated to version ${current.agreedVersion}` };
-    return checkRemainingCode(name, current, departure, (node) => this.isMember(node) && this.hasCaughtUp(node));
+    return checkRemainingCode(
+      name,
+      current,
+      departure,
+      (node) => this.isMember(node) && this.hasCaughtUp(node),
+      this.log,
+    );
   }
 
   sessionOf(owner: string): SessionEntry | undefined {
@@ -336,7 +342,7 @@ export class DefinedEngine extends SessionEngine {
     const before = this.obstacle;
     if (!this.replica.isReplaying && this.candidates.some((node) => !this.isMember(node))) this.reads.memberLeft();
     this.candidates = this.fittingMembers;
-    this.obstacle = this.candidates.length > 0 ? undefined : obstacleOf(this.name, this.current);
+    this.obstacle = this.candidates.length > 0 ? undefined : obstacleOf(this.name, this.current, this.log);
     this.submissions.restart();
     this.effectRuns.restart([...this.participants.keys()]);
     if (this.obstacle !== before) super.availabilityChanged();

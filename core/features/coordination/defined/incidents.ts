@@ -1,4 +1,5 @@
 import type { Condition } from '../../../base/conditions.js';
+import { withName } from '../../../base/node-list.js';
 import type { PluginContext } from '../../../host/contract/plugin.js';
 import type { Incident } from '../protocol/defined.proto.js';
 import { DEFINED } from './conditions.js';
@@ -25,7 +26,7 @@ export class Incidents {
   }
 
   report(subject: string, text: string): void {
-    this.context.log.log('warning', `On node ${this.context.nodeId}, ${text}`);
+    this.context.log.log('warning', `On node ${withName(this.context.nodeId, this.context.log)}, ${text}`);
     this.publish(subject, text);
   }
 
@@ -33,7 +34,7 @@ export class Incidents {
   stray(origin: string, stack: string): void {
     const { log, nodeId } = this.context;
     const work = `asynchronous work of service ${this.service}${origin && `, begun by ${this.service}.${origin},`}`;
-    const text = `An uncaught error is ignored on node ${nodeId}; ${work} belongs in the caller: ${stack}`;
+    const text = `An uncaught error is ignored on node ${withName(nodeId, log)}; ${work} belongs in the caller: ${stack}`;
     for (const line of text.split('\n')) log.log('error', line);
     this.publish(work, `${work} has thrown ${stack.split('\n', 1)[0]!}`);
   }
@@ -42,7 +43,7 @@ export class Incidents {
     const { recent } = this;
     recent.delete(subject);
     recent.set(subject, {
-      condition: DEFINED.raise('defined-handler-incident', { node, text }),
+      condition: DEFINED.raise('defined-handler-incident', { node: withName(node, this.context.log), text }),
       at: this.context.clock.now(),
     });
     if (recent.size > MAX_SHOWN) recent.delete(recent.keys().next().value!);

@@ -1,5 +1,6 @@
 import { withWarnings, type Condition } from '../../../base/conditions.js';
 import { duration } from '../../../base/duration.js';
+import { withName } from '../../../base/node-list.js';
 import { printable } from '../../../base/printable.js';
 import { sum } from '../../../base/sum.js';
 import type { PluginList, PluginMonitoring, StatusSection } from '../../../host/contract/plugin-monitoring.js';
@@ -50,7 +51,10 @@ function statusOf(engine: DefinedEngine): StatusSection {
   const { current, upgrade, installed, incidents } = engine;
   const { version, voters } = current.header;
   const newest = Math.max(version, ...voters.map((voter) => voter.version));
-  const behind = nodesText(voters.filter((voter) => voter.version < newest));
+  const behind = nodesText(
+    voters.filter((voter) => voter.version < newest),
+    engine.context.log,
+  );
   const conditions: Condition[] = [];
   const { problem, warning } = upgrade;
   if (problem !== undefined)
@@ -82,11 +86,11 @@ function statusOf(engine: DefinedEngine): StatusSection {
   };
 }
 
-function* timerWarnings({ name, current: { keys, timers } }: DefinedEngine): Iterable<Condition> {
+function* timerWarnings({ name, context, current: { keys, timers } }: DefinedEngine): Iterable<Condition> {
   const example = ([key]: Iterable<string>): string => {
     const timer = Invocation.view(keys.get(key!)!.value);
     const node = timer.history?.failedOn.at(-1);
-    return `${name}.${timer.name} (${timer.error!})${node ? ` on node ${node}` : ''}`;
+    return `${name}.${timer.name} (${timer.error!})${node ? ` on node ${withName(node, context.log)}` : ''}`;
   };
   if (timers.retried.size > 0)
     yield DEFINED.raise('defined-timers-retried', {
@@ -108,7 +112,7 @@ function* effectWarnings(engine: DefinedEngine): Iterable<Condition> {
     const missing = missingSettings(ability!, members).join(', ');
     const problem =
       ability!.problem || (missing && `other members have settings that it lacks: add ${missing}, and reload`);
-    if (problem) yield DEFINED.raise('defined-settings-missing', { node, problem });
+    if (problem) yield DEFINED.raise('defined-settings-missing', { node: withName(node, engine.context.log), problem });
   }
   const delayMs = effectDelayMs(engine);
   if (delayMs > DELAYED_MS)

@@ -1,3 +1,4 @@
+import { NO_NAMES, withName, type NodeNames } from '../../../base/node-list.js';
 import { stays, type Departure, type DepartureAnswer } from '../../../host/contract/departure.js';
 import { ClusterError } from '../../../client/protocol/cluster-error.js';
 import { HANDLER_FAILED } from '../protocol/defined.js';
@@ -6,10 +7,10 @@ import { EFFECT_PREFIX } from '../protocol/timer-call.js';
 import { activeBundle, nodesWith } from './bundle-switch.js';
 import type { DefinedState } from './state.js';
 
-export function nodesText(voters: readonly NodeCode[]): string {
+export function nodesText(voters: readonly NodeCode[], names: NodeNames): string {
   return voters
     .toSorted((a, b) => a.node - b.node)
-    .map(({ node }) => `node ${node}`)
+    .map(({ node }) => `node ${withName(node, names)}`)
     .join(', ');
 }
 
@@ -22,7 +23,7 @@ export function checkAgreed(service: string, operation: string, voters: readonly
     const remedy = 'Correct the name, or upgrade the service';
     throw new ClusterError('NOT_SUPPORTED', `service ${service} has no operation "${operation}"; ${known}. ${remedy}`);
   }
-  const text = `service ${service} has no operation "${operation}" on ${nodesText(voters.filter(lacks))}`;
+  const text = `service ${service} has no operation "${operation}" on ${nodesText(voters.filter(lacks), NO_NAMES)}`;
   throw new ClusterError('NOT_SUPPORTED', `${text}: upgrade it there, with ${upgradeCommand(service, voters)}`);
 }
 
@@ -55,6 +56,7 @@ export function checkRemainingCode(
   state: DefinedState,
   departure: Departure,
   isReady: (node: number) => boolean,
+  names: NodeNames,
 ): DepartureAnswer {
   if (state.header.voters.some(({ isDeployed }) => isDeployed)) {
     const remains = (node: number): boolean => isReady(node) && stays(departure, node);
@@ -71,9 +73,12 @@ export function checkRemainingCode(
   // Without any ready node, the obstacle is not the code.
   if (able.some(({ node }) => isReady(node)) || !remaining.some(({ node }) => isReady(node))) return {};
   const needs = `the state needs version ${version}`;
-  if (able.length > 0) return { obstacle: `${needs}, and so has to wait for ${nodesText(able)}` };
+  if (able.length > 0) return { obstacle: `${needs}, and so has to wait for ${nodesText(able, names)}` };
   const newest = state.header.failure === '' ? Math.max(version, ...listed.map((code) => code.version)) : version;
-  const others = nodesText(listed.filter((code) => code.version !== newest));
+  const others = nodesText(
+    listed.filter((code) => code.version !== newest),
+    names,
+  );
   const remedy = `install version ${newest} on ${others}, and run "chorale plugin restart ${service} --fresh" there`;
   return { obstacle: `${needs}, which no remaining node runs: ${remedy}`, isPermanent: true };
 }
@@ -96,7 +101,7 @@ export function failureOf(
 }
 
 /** Why no member's handlers can run. */
-export function obstacleOf(service: string, state: DefinedState): string {
+export function obstacleOf(service: string, state: DefinedState, names: NodeNames): string {
   const { header, agreedVersion } = state;
   if (header.failure !== '') return failureOf(service, state, false);
   if (header.voters.some(({ isDeployed }) => isDeployed))
@@ -104,7 +109,7 @@ export function obstacleOf(service: string, state: DefinedState): string {
   const absent = header.voters.filter((voter) => voter.version === agreedVersion);
   const remedy =
     absent.length > 0
-      ? `start ${nodesText(absent)}, or install that version on a member`
+      ? `start ${nodesText(absent, names)}, or install that version on a member`
       : 'install that version, or a later one on all nodes';
   return `the state of service ${service} needs version ${agreedVersion}, which no member runs: ${remedy}`;
 }

@@ -1,4 +1,4 @@
-import { nodeList } from '../../../base/node-list.js';
+import { nodeList, withName, type NodeNames } from '../../../base/node-list.js';
 import {
   describeBundle,
   isPlugin,
@@ -139,7 +139,10 @@ export class Coordinator {
       loader.refusalOf(job.service) ?? (deployed instanceof DeployedService ? deployed.obstacle : undefined);
     job.progress.waiting = `the last deployment to take effect: ${deployed?.report?.text ?? 'it is being loaded'}`;
     if (this.hasLasted(job, obstacle !== undefined))
-      this.fail(job, `the state of service ${job.service} is unknown on node ${context.nodeId}: ${obstacle!}`);
+      this.fail(
+        job,
+        `the state of service ${job.service} is unknown on node ${withName(context.nodeId, context.log)}: ${obstacle!}`,
+      );
     return undefined;
   }
 
@@ -155,28 +158,28 @@ export class Coordinator {
     const proposal = engine.current.proposals.get(engine.context.nodeId);
     if (proposal?.id !== id)
       return this.fail(job, 'this node was cut off from the others meanwhile: repeat the command');
-    const refusals = byText(engine.members, (node) => engine.node.refusalOf(node));
+    const refusals = byText(engine.context.log, engine.members, (node) => engine.node.refusalOf(node));
     if (refusals !== '') return this.fail(job, `a member cannot run deployed services: ${refusals}`);
     const trialOf = (node: number) => engine.reports.get(node)?.trials.find((trial) => trial.id === id);
-    const problems = byText(engine.members, (node) => trialOf(node)?.problem);
+    const problems = byText(engine.context.log, engine.members, (node) => trialOf(node)?.problem);
     if (problems !== '') return this.fail(job, `${describe(proposal.release)} is refused ${problems}`);
 
     if (change.kind === 'deploy' && !engine.current.isStored(change.release)) {
       // A member that takes no code would have to stop its service at the first chunk.
-      const exposed = byText(engine.members, (node) => engine.reports.get(node)?.exposure);
+      const exposed = byText(engine.context.log, engine.members, (node) => engine.reports.get(node)?.exposure);
       // The member may have reloaded its file since that report.
       if (this.hasLasted(job, exposed !== ''))
         return this.fail(job, `${describe(proposal.release)} is refused ${exposed}`);
       if (exposed !== '') return void (progress.waiting = 'all members to accept code');
       const silent = engine.members.filter((node) => !engine.reports.has(node));
-      if (silent.length > 0) return void (progress.waiting = `${nodeList(silent)} to report`);
+      if (silent.length > 0) return void (progress.waiting = `${nodeList(silent, engine.context.log)} to report`);
       const stored = engine.current.chunksOf(change.release).length;
       progress.waiting = `the members to store the bundle (${Math.floor((10 * stored) / change.chunks.length) * 10} %)`;
       if (stored === job.sentChunks) engine.order(Operations.chunk, change.chunks[job.sentChunks++]!);
       return;
     }
     const trying = engine.members.filter((node) => trialOf(node) === undefined);
-    if (trying.length > 0) return void (progress.waiting = `${nodeList(trying)} to try the bundle`);
+    if (trying.length > 0) return void (progress.waiting = `${nodeList(trying, engine.context.log)} to try the bundle`);
     // Members that run a file restart the service, and its timers would lose the time since its last entry.
     const hosted = engine.node.host().service(job.service);
     if (hosted?.ready && !isPlugin(proposal.release))
@@ -195,13 +198,14 @@ export class Coordinator {
     const nodes = engine.followers.filter((node) => !hanging.includes(node));
     if (nodes.length === 0) return void (job.progress.waiting = 'the disks of the members');
     const states = nodes.map((node) => engine.viewOn(node, service).state);
-    const causes = byText(nodes, (node) => engine.viewOn(node, service).text);
+    const causes = byText(engine.context.log, nodes, (node) => engine.viewOn(node, service).text);
     if (states.every((state) => state === 'serving')) {
-      if (hanging.length > 0) notes.push(`It starts on ${nodeList(hanging)} when the disk there works again.`);
+      if (hanging.length > 0)
+        notes.push(`It starts on ${nodeList(hanging, engine.context.log)} when the disk there works again.`);
       const fromFile = nodes.filter((node) => engine.reportOf(node, service)!.hasReplacedFile);
       if (fromFile.length > 0)
         notes.push(
-          `It ran from a file on ${nodeList(fromFile)}, which has no effect now: remove its "service" section, if it has one.`,
+          `It ran from a file on ${nodeList(fromFile, engine.context.log)}, which has no effect now: remove its "service" section, if it has one.`,
         );
       const warning = engine.loader.definedEngine(service)?.upgrade.warning;
       if (warning !== undefined) notes.push(`Warning: ${warning}.`);
@@ -219,10 +223,12 @@ export class Coordinator {
     const present = awaited.filter((node) => engine.followers.includes(node));
     const problemOf = (node: number) =>
       engine.reports.get(node)?.undeleted.find(({ name }) => name === service)?.problem;
-    const problems = byText(present, problemOf);
+    const problems = byText(engine.context.log, present, problemOf);
     if (problems !== '') return this.fail(job, `the state remains ${problems}`);
-    if (present.length > 0) return void (job.progress.waiting = `${nodeList(present)} to delete the state`);
-    if (awaited.length > 0) notes.push(`Its state remains on ${nodeList(awaited)} until Chorale runs there again.`);
+    if (present.length > 0)
+      return void (job.progress.waiting = `${nodeList(present, engine.context.log)} to delete the state`);
+    if (awaited.length > 0)
+      notes.push(`Its state remains on ${nodeList(awaited, engine.context.log)} until Chorale runs there again.`);
     this.end(job, { service, nodes: engine.followers, notes });
   }
 
@@ -243,13 +249,13 @@ export class Coordinator {
 }
 
 /** As in "on nodes 1, 2: TEXT; on node 3: TEXT". Empty if no node has a text. */
-function byText(nodes: readonly number[], textOf: (node: number) => string | undefined): string {
+function byText(names: NodeNames, nodes: readonly number[], textOf: (node: number) => string | undefined): string {
   const groups = new Map<string, number[]>();
   for (const node of nodes) {
     const text = textOf(node);
     if (text) groups.set(text, [...(groups.get(text) ?? []), node]);
   }
-  return Array.from(groups, ([text, group]) => `on ${nodeList(group)}: ${text}`).join('; ');
+  return Array.from(groups, ([text, group]) => `on ${nodeList(group, names)}: ${text}`).join('; ');
 }
 
 function describe(bundle: DeployedBundle): string {

@@ -1,3 +1,4 @@
+import { withName } from '../../../base/node-list.js';
 import type { DeploymentActions, Report } from './contract.js';
 import type { DeploymentEngine } from './engine.js';
 import { Operations } from './operations.js';
@@ -65,7 +66,7 @@ export class Deletions {
       }
       failed.delete(name);
       announced.add(name);
-      log.log('notice', `Node ${nodeId} has deleted the state of the removed service ${name}`);
+      log.log('notice', `Node ${withName(nodeId, log)} has deleted the state of the removed service ${name}`);
       engine.order(Operations.deleted, { service: name });
     });
   }

@@ -1,5 +1,6 @@
 import { messageOf } from '../../../base/errors.js';
 import { rethrowViolation } from '../../../base/invariant.js';
+import { withName } from '../../../base/node-list.js';
 import type { HostedService } from '../../../host/hosted-service.js';
 import type { Rejection } from '../../../host/loading/code-switch.js';
 import { ModuleOrigin } from '../../../host/loading/module-origin.js';
@@ -84,7 +85,10 @@ export class DeployedPlugin {
       rethrowViolation(error);
       this.tried = { revision, problem: messageOf(error) };
       const { log, nodeId } = deployments.context;
-      log.log('error', `The deployed service ${name} does not run on node ${nodeId}, because ${messageOf(error)}`);
+      log.log(
+        'error',
+        `The deployed service ${name} does not run on node ${withName(nodeId, log)}, because ${messageOf(error)}`,
+      );
     }
   }
 
@@ -134,7 +138,10 @@ export class DeployedPlugin {
       remedy = `run "chorale plugin restart ${this.name}", deploy other code, or roll back`,
     } = hosted;
     if (rejection !== undefined) {
-      const place = rejection.node === this.deployments.context.nodeId ? '' : `on node ${rejection.node} `;
+      const place =
+        rejection.node === this.deployments.context.nodeId
+          ? ''
+          : `on node ${withName(rejection.node, this.deployments.context.log)} `;
       return { state: 'failed', text: `it has failed ${place}in ${rejection.problem}` };
     }
     if (failure !== undefined && this.serves)

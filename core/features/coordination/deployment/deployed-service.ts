@@ -1,3 +1,4 @@
+import { withName } from '../../../base/node-list.js';
 import { SHARED_SERVICE_ID } from '../../../base/service-table.js';
 import type { HostedService } from '../../../host/hosted-service.js';
 import type { Plugin } from '../../../host/contract/plugin.js';
@@ -99,7 +100,7 @@ export class DeployedService {
     host.exchange(replacesFile || replacesBuiltIn ? [name] : [], [request], 'is being upgraded');
     if (replacesFile) {
       const remedy = 'remove its "service" section, if it has one';
-      log.log('warning', `Node ${nodeId} no longer runs service ${name} from a file: ${remedy}`);
+      log.log('warning', `Node ${withName(nodeId, log)} no longer runs service ${name} from a file: ${remedy}`);
     } else if (deployments.current.charters.isFounding(name)) {
       this.start = { ring: deployments.configuration!.ringId.seq, at: clock.now() };
       this.hosted.startOnRing(deployments.configuration!);
@@ -119,7 +120,10 @@ export class DeployedService {
     this.endFounding();
     this.leaveFounders();
     if (problem !== undefined && problem !== this.loggedProblem)
-      log.log('error', `The deployed service ${name} does not run on node ${nodeId}, because ${problem}`);
+      log.log(
+        'error',
+        `The deployed service ${name} does not run on node ${withName(nodeId, log)}, because ${problem}`,
+      );
     this.loggedProblem = problem;
   }
 
@@ -180,7 +184,10 @@ export class DeployedService {
     });
     if (before?.revision !== deployment.revision) {
       const bundle = describeBundle(viewOf(deployment.current));
-      context.log.log('notice', `Node ${context.nodeId} has loaded ${bundle} of the deployed service ${name}`);
+      context.log.log(
+        'notice',
+        `Node ${withName(context.nodeId, context.log)} has loaded ${bundle} of the deployed service ${name}`,
+      );
     }
     return (this.code = new LocalCode([...bundlesOf(deployment).map(localOf), ...this.fileCode], deployment.revision));
   }

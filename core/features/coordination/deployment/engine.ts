@@ -1,5 +1,5 @@
 import type { Timer } from '../../../base/clock.js';
-import { nodeList } from '../../../base/node-list.js';
+import { nodeList, withName } from '../../../base/node-list.js';
 import type { Configuration } from '../../../base/ring.js';
 import { DEPLOYMENTS_SERVICE_ID } from '../../../base/service-table.js';
 import type { DepartureAnswer } from '../../../host/contract/departure.js';
@@ -88,7 +88,7 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
       if (this.state.services.has(service)) this.state.charters.founded(service, history, isNew);
     });
     this.apply(Operations.revert, ({ service, revision: failed, node, problem }, { revision }) => {
-      coordinator.reverted(failed, `it has failed on node ${node} in ${problem}`);
+      coordinator.reverted(failed, `it has failed on node ${withName(node, context.log)} in ${problem}`);
       this.state.revert(service, failed, revision);
     });
     this.serveVolatile(Operations.report, (report, _to, node) => {
@@ -133,7 +133,7 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
   get obstacleToPlugins(): string | undefined {
     const nodes = this[DURABLE]!.operations.nodesWithout('operations', Operations.revert.id);
     if (nodes.length === 0) return undefined;
-    return `Chorale on ${nodeList(nodes)} is too old to run a deployed plugin: upgrade it there`;
+    return `Chorale on ${nodeList(nodes, this.log)} is too old to run a deployed plugin: upgrade it there`;
   }
 
   get members(): readonly number[] {

@@ -1,6 +1,7 @@
 import type { Condition } from '../../../base/conditions.js';
 import { messageOf } from '../../../base/errors.js';
 import { rethrowViolation } from '../../../base/invariant.js';
+import { withName } from '../../../base/node-list.js';
 import type { PluginHost } from '../../../host/loading/plugin-host.js';
 import { isPlugin, type DeployedBundle } from '../../../client/protocol/deployment.js';
 import { DEFINITION } from '../../../client/protocol/sessions.js';
@@ -185,7 +186,7 @@ export class Loader {
       this.refused.set(name, { revision: current.services.get(name)!.revision, problem });
       context.log.log(
         'error',
-        `The deployed service ${name} does not run on node ${context.nodeId}, because ${problem}`,
+        `The deployed service ${name} does not run on node ${withName(context.nodeId, context.log)}, because ${problem}`,
       );
     }
   }

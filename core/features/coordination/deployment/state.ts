@@ -1,5 +1,5 @@
 import { concat } from '../../../base/bytes.js';
-import { nodeList } from '../../../base/node-list.js';
+import { NO_NAMES, nodeList } from '../../../base/node-list.js';
 import { SHARED_SERVICE_ID } from '../../../base/service-table.js';
 import { tagOf } from '../../../host/router.js';
 import { isPlugin, type DeployedBundle, type BundleView } from '../../../client/protocol/deployment.js';
@@ -78,7 +78,7 @@ export class DeploymentState {
     const waiting = this.removals.get(name);
     if (waiting !== undefined && !(mayFound && this.charters.areInForce)) {
       return (
-        `service ${name} was removed, and ${nodeList(waiting)} may still have its state: start Chorale there, ` +
+        `service ${name} was removed, and ${nodeList(waiting, NO_NAMES)} may still have its state: start Chorale there, ` +
         'or remove that node from the cluster, or choose another name. This ends when all nodes are upgraded'
       );
     }

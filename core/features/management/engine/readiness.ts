@@ -1,4 +1,5 @@
 import type { Clock } from '../../../base/clock.js';
+import { NO_NAMES } from '../../../base/node-list.js';
 import { CatchUpWatch } from '../../../host/stopping/catch-up-watch.js';
 import type { ServiceAnswer } from '../../../host/contract/departure.js';
 import type { Maintenance } from '../../../services/maintenance/contract.js';
@@ -48,7 +49,8 @@ export class Readiness {
       this.asked = undefined;
       this.notBefore = this.clock.now() + ASK_MS;
       this.latest = { view, answers };
-      if (this.catchUps.running(answers, () => true, this.clock.now()) !== '') this.progressAt = this.clock.now();
+      if (this.catchUps.running(answers, () => true, this.clock.now(), NO_NAMES) !== '')
+        this.progressAt = this.clock.now();
       this.answered();
     });
   }

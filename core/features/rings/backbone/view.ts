@@ -1,4 +1,5 @@
 import type { Condition } from '../../../base/conditions.js';
+import { withName, type NodeNames } from '../../../base/node-list.js';
 import { conditionFields } from '../../../client/protocol/condition-views.js';
 import type {
   BackboneView,
@@ -18,6 +19,8 @@ const STALL_WARNING_MS = 3000;
 
 /** The sources of a node's view of the rings. */
 export interface ViewSources {
+  /** Of the nodes of this ring. */
+  readonly names: NodeNames;
   readonly nodeId: number;
   readonly config: Pick<RingDescription, 'name' | 'wide' | 'rings'>;
   /** This node has an address in `rings.listen`. */
@@ -116,7 +119,7 @@ function majorityOf(rings: readonly RingView[]): MajorityView {
 }
 
 function conditionsOf(
-  { wide, findings, problems, hasAddress }: ViewSources,
+  { wide, findings, problems, hasAddress, names: nodeNames }: ViewSources,
   rings: readonly RingView[],
   majority: MajorityView | undefined,
 ): Condition[] {
@@ -145,7 +148,10 @@ function conditionsOf(
     where(({ state }) => state === 'heard' && findings.brokenLines.length === 0),
     (names) => RINGS.raise('rings-off-backbone', { names }),
   );
-  warn(absentGateways(wide).map(String), (nodes) => RINGS.raise('rings-gateway-absent', { nodes }));
+  warn(
+    absentGateways(wide).map((node) => withName(node, nodeNames)),
+    (nodes) => RINGS.raise('rings-gateway-absent', { nodes }),
+  );
   warn(
     where(({ slow }) => slow),
     (names) => RINGS.raise('rings-slow', { names }),
@@ -158,7 +164,9 @@ function conditionsOf(
   return [
     ...warnings,
     ...(wide?.conditions ?? []),
-    ...(wide?.excluded ?? []).map(({ nodeId, reason }) => RINGS.raise('rings-node-excluded', { nodeId, reason })),
+    ...(wide?.excluded ?? []).map(({ nodeId, reason }) =>
+      RINGS.raise('rings-node-excluded', { node: withName(nodeId, nodeNames), reason }),
+    ),
   ];
 }
 

@@ -124,6 +124,7 @@ class Rings {
     if (backbone?.problem !== undefined)
       problems.push(RINGS.raise('rings-gateway-cannot-join', { cause: backbone.problem }));
     return ringsViewOf({
+      names: this.daemon.log,
       nodeId: config.localNode.nodeId,
       config: config.rings!,
       wide: this.wide?.status,

@@ -67,7 +67,7 @@ export const RINGS = defineConditions({
   },
   'rings-node-excluded': {
     severity: 'warning',
-    text: 'node {nodeId} takes no part in wide groups: {reason}',
+    text: 'node {node} takes no part in wide groups: {reason}',
     notes: 'Its programs cannot join them.',
   },
   'rings-peer-refused': {

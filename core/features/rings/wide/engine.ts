@@ -204,6 +204,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       departure,
       roles,
       listed.every((node) => hellos.has(node) || !stays(departure, node)),
+      this.context.log,
     );
   }
 

@@ -1,5 +1,6 @@
 import type { Clock } from '../../../base/clock.js';
 import type { Logger } from '../../../base/logger.js';
+import { withNames } from '../../../base/node-list.js';
 import { capability } from '../../../host/contract/tokens.js';
 import type { Members } from './members.js';
 import type { Hello } from './messages.proto.js';
@@ -51,7 +52,7 @@ export class WideList {
     const others = [...this.members.reports].flatMap(([nodeId, { wide }]) =>
       sameList(wide, configured) ? [] : nodeId,
     );
-    return `set the same list on node ${others.join(', ')} and reload`;
+    return `set the same list on node ${withNames(others, this.context.log)} and reload`;
   }
 
   /** The rings on the backbone that have another list. */

@@ -1,4 +1,5 @@
 import type { Logger } from '../../../base/logger.js';
+import { withName } from '../../../base/node-list.js';
 import type { RingId } from '../../../base/ring.js';
 import { NO_ROLES, elect, type Roles } from './election.js';
 import type { Hello, NodeRun, Report } from './messages.proto.js';
@@ -53,7 +54,7 @@ export class Members {
         this.excluded.push({ nodeId, reason });
         this.log.log(
           'warning',
-          `Node ${nodeId} takes no part in this node's wide groups: ${reason}; use one rings section on a ring`,
+          `Node ${withName(nodeId, this.log)} takes no part in this node's wide groups: ${reason}; use one rings section on a ring`,
         );
       }
     }

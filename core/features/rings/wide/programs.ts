@@ -1,6 +1,7 @@
 import { CsError, CsErrorCode } from '../../../base/errors.js';
 import type { Logger } from '../../../base/logger.js';
 import type { MessageView } from '../../../base/message-view.js';
+import { withName } from '../../../base/node-list.js';
 import { printableName } from '../../../base/printable.js';
 import { Guarantee } from '../../../base/ring.js';
 import { Slab } from '../../../base/slab.js';
@@ -146,7 +147,9 @@ export class WidePrograms implements WideGroups, WideTopics, ReplicaListener {
     // A member with wide groups has sent this just before the list changed.
     if (this.cohort.includes(nodeId)) return true;
     const remedy = 'run the program on a Chorale node that has the rings section';
-    this.refusals.note(`node ${nodeId} uses the wide group ${printableName(keyOf(name))} as a local one: ${remedy}`);
+    this.refusals.note(
+      `node ${withName(nodeId, this.log)} uses the wide group ${printableName(keyOf(name))} as a local one: ${remedy}`,
+    );
     return true;
   }
 

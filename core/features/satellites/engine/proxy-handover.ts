@@ -1,4 +1,5 @@
 import type { Logger } from '../../../base/logger.js';
+import { withNames } from '../../../base/node-list.js';
 import type { LinkName, ServerOrder } from '../server/messages.js';
 import type { Participant } from '../../../replication/state-transfer.js';
 import type { SatelliteGroups } from './groups.js';
@@ -130,7 +131,10 @@ export class ProxyHandover {
     }
     if (this.unheard.size === 0) {
       const why = 'has no section "satellites" in its corosync.conf';
-      log.log('warning', `node ${unsupported.join(', ')} ${why}: satellites cannot send to groups until that is fixed`);
+      log.log(
+        'warning',
+        `node ${withNames(unsupported, log)} ${why}: satellites cannot send to groups until that is fixed`,
+      );
     }
     this.unheard.add(satellite);
   }

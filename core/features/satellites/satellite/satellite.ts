@@ -5,6 +5,7 @@ import { CsErrorCode } from '../../../base/errors.js';
 import type { Logger } from '../../../base/logger.js';
 import type { RingId } from '../../../base/ring.js';
 import { isPowerOfTwo } from '../../../base/log-limits.js';
+import { withName } from '../../../base/node-list.js';
 import type { StreamAddress } from '../../../base/streams.js';
 import { TOO_OLD, UPGRADE_REMEDY, isOldParent } from '../../../migrations/nodes/recognition.js';
 import {
@@ -222,7 +223,7 @@ export class Satellite implements LinkOwner {
     if (this.linkStatus.state === 'leaving') return this.stop();
     this.options.log.log(
       'notice',
-      `the link to node ${this.linkStatus.parent} is lost: ${why}; looking for another parent`,
+      `the link to node ${withName(this.linkStatus.parent, this.options.log)} is lost: ${why}; looking for another parent`,
     );
     this.move('seeking');
     // A running search for a better parent continues as the search for any parent.
@@ -236,7 +237,7 @@ export class Satellite implements LinkOwner {
     const { parent } = this.linkStatus;
     this.tooOldUntil.set(parent, this.options.clock.now() + TOO_OLD_MS);
     link.close();
-    this.ended(link, `node ${parent} ${TOO_OLD}: ${UPGRADE_REMEDY}`);
+    this.ended(link, `node ${withName(parent, this.options.log)} ${TOO_OLD}: ${UPGRADE_REMEDY}`);
   }
 
   private parentLost(): void {

@@ -56,24 +56,10 @@ describe("a plugin's conditions", () => {
     expect(data).to.deep.include({ conditions, warnings: conditions.map(({ text }) => text) });
   });
 
-  it('name the nodes that they give by id, except in a command or a quotation', () => {
-    const named = (text: string): string => conditionsOf(seen({ warnings: [text] }))[0]!.text;
-    expect(named('nodes 1, 3 and 9 differ from node 2.')).to.equal(
-      'nodes 1 (n1), 3 (n3) and 9 differ from node 2 (n2).',
+  it('keep the text that the plugin gives, whose numbers need not be node ids', () => {
+    expect(conditionsOf(seen({ warnings: ['node 2 of the tree is full'] }))[0]!.text).to.equal(
+      'node 2 of the tree is full',
     );
-    expect(named('"a" on node 1 differs from "b"')).to.equal('"a" on node 1 (n1) differs from "b"');
-    for (const text of [
-      'run "chorale fence node 2"',
-      'or run chorale fence node 2',
-      'the heuristic "/opt/check node 2" fails',
-      'service "node 1" has failed',
-      'give --node 2',
-      'node 2 (n2)',
-      'node 2.0.0.1',
-      'node 2-b',
-      'inode 2',
-    ])
-      expect(named(text)).to.equal(text);
   });
 
   it('appear once beside their texts, and the limit drops the least severe', () => {

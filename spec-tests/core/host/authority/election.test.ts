@@ -58,13 +58,13 @@ describe('an election', () => {
     ];
     const restarted = report(1, { ...alone(1), epochs, last: { epoch: 2, index: 9 } });
     const survivor = (index: number): Report => report(2, { ...alone(2), unbroken: true, last: { epoch: 1, index } });
-    expect(elect('s', [1, 2], [restarted, survivor(5)])).to.include({ source: 1 });
-    expect(elect('s', [1, 2], [restarted, survivor(6)])).to.include({ source: 2 });
+    expect(elect('s', [1, 2], [restarted, survivor(5)], {})).to.include({ source: 1 });
+    expect(elect('s', [1, 2], [restarted, survivor(6)], {})).to.include({ source: 2 });
   });
 
   it('names a remedy if the other voter returns without the service, as Corosync does', () => {
     const voters = [withTieRule(equalVoters([1, 2], true), { by: 'node' })];
-    const { text } = elect('s', [1, 2], [report(1, { voters })]) as Availability;
+    const { text } = elect('s', [1, 2], [report(1, { voters })], {}) as Availability;
     expect(text).to.match(/missing on node 2; upgrade Chorale or load it there, or, .* chorale accept-loss s$/);
   });
 
@@ -72,7 +72,7 @@ describe('an election', () => {
     const voters = [withTieRule(equalVoters([1], true), { by: 'node' })];
     const isUnanimous = (first: Partial<Report>, second = first): boolean | string | undefined => {
       const reports = [first, second].map((fields, at) => report(at + 1, { tieRule: TieRule.node, ...fields }));
-      const outcome = elect('s', [1, 2], reports);
+      const outcome = elect('s', [1, 2], reports, {});
       return 'epoch' in outcome ? outcome.start.voters.unanimous : outcome.reason;
     };
     expect(isUnanimous({ voters }, { voters, quorate: false })).to.equal(true);
@@ -87,7 +87,7 @@ describe('an election', () => {
         history: { id: node, replaces: [] },
         ...fields,
       });
-    expect(elect('s', [1, 2], [alone(1, { used: false }), alone(2, { quorate: false })])).to.include({
+    expect(elect('s', [1, 2], [alone(1, { used: false }), alone(2, { quorate: false })], {})).to.include({
       reason: 'no-quorum',
     });
   });
@@ -95,7 +95,7 @@ describe('an election', () => {
   it('gives a tie rule to the successors of stored voters without one', () => {
     const voters = [equalVoters([1, 2], true)];
     const upgraded = (node: number): Report => report(node, { voters, tieRule: TieRule.device });
-    expect(elect('s', [1, 2], [upgraded(1), upgraded(2)])).to.have.nested.property(
+    expect(elect('s', [1, 2], [upgraded(1), upgraded(2)], {})).to.have.nested.property(
       'start.voters.tieRule',
       TieRule.device,
     );

@@ -311,7 +311,7 @@ describe('a checkpoint', () => {
     const objections = (removed: number): string[] => {
       const replies = cluster.simulated.nodeIds.map((node) => {
         const { host } = cluster.simulated.node(node);
-        const { unloaded, running } = checkStoredStates(host, node, { kind: 'removal', nodes: [removed] });
+        const { unloaded, running } = checkStoredStates(host, node, { kind: 'removal', nodes: [removed] }, {});
         return { ring: 1, asker: 1, id: 1, answers: unloaded, running };
       });
       return answersIn(replies).map(({ service, obstacle }) => `${service}: ${obstacle}`);

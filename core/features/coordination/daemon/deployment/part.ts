@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../../../base/errors.js';
 import { rethrowViolation } from '../../../../base/invariant.js';
+import { withName } from '../../../../base/node-list.js';
 import { diskDirectoryOf } from '../../../../base/service-disk.js';
 import {
   definePart,
@@ -53,7 +54,10 @@ function partOf(daemon: PartContext, uses: DeploymentUses, mode: Deployments['mo
       .then((all) => all.load())
       .catch((error: unknown) => {
         rethrowViolation(error);
-        daemon.log.log('error', `Node ${daemon.node.nodeId} runs no deployed service: ${messageOf(error)}`);
+        daemon.log.log(
+          'error',
+          `Node ${withName(daemon.node.nodeId, daemon.log)} runs no deployed service: ${messageOf(error)}`,
+        );
       });
   return {
     deployments,

@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CORE_SERVICE_NAMES } from '../../../../base/core-services.js';
 import { messageOf } from '../../../../base/errors.js';
+import { withName } from '../../../../base/node-list.js';
 import { printable } from '../../../../base/printable.js';
 import { SERVICE_IDS } from '../../../../base/service-table.js';
 import type { ControlCaller } from '../../../../daemon/control-service.js';
@@ -95,7 +96,7 @@ export class Requests {
     const say = (text: string): void =>
       daemon.log.log(
         'notice',
-        printable(`On node ${daemon.node.nodeId}, uid ${caller.uid} (pid ${caller.pid}) ${text}`),
+        printable(`On node ${withName(daemon.node.nodeId, daemon.log)}, uid ${caller.uid} (pid ${caller.pid}) ${text}`),
       );
     say(`asks to ${call}`);
     const outcome = this.change(request, connection, caller.closed);
@@ -144,7 +145,10 @@ export class Requests {
     const { deployments } = this;
     for (const member of deployments.daemon.node.members) {
       const refusal = deployments.refusalOf(member);
-      if (refusal !== undefined) throw new Error(`node ${member} cannot run deployed services, because ${refusal}`);
+      if (refusal !== undefined)
+        throw new Error(
+          `node ${withName(member, deployments.daemon.log)} cannot run deployed services, because ${refusal}`,
+        );
     }
     progress.waiting = 'this node to try the bundle';
     const id = randomId();

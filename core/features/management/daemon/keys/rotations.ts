@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { messageOf } from '../../../../base/errors.js';
 import { rethrowViolation } from '../../../../base/invariant.js';
+import { withName } from '../../../../base/node-list.js';
 import { failureDetectorOptionsOf } from '../../../../daemon/node-options.js';
 import type { NetworkPart } from '../../../../daemon/parts/network.js';
 import type { PartContext } from '../../../../daemon/parts/part.js';
@@ -112,7 +113,10 @@ export class Rotations {
       const local = new LocalKey(this.daemon, this.network, satellites);
       if (order !== undefined) await local.order(order).finally(this.filesChanged);
       if (order?.kind === 'stage')
-        this.daemon.log.log('notice', `Key rotation: node ${nodeId} has sent ${local.file.next}`);
+        this.daemon.log.log(
+          'notice',
+          `Key rotation: node ${withName(nodeId, this.daemon.log)} has sent ${local.file.next}`,
+        );
       return { state: await local.state() };
     };
     const failed = (error: unknown): Answer => {

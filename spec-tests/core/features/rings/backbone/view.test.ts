@@ -22,6 +22,7 @@ function viewOf(rings: readonly ReachedRing[], votes: Readonly<Record<string, nu
   } as unknown as WideStatus;
   const config = { name: 'a', wide: [], rings: Object.entries(votes).map(([name, count]) => ({ name, votes: count })) };
   return ringsViewOf({
+    names: {},
     nodeId: 1,
     config,
     hasAddress,

@@ -119,6 +119,7 @@ export class Wan {
   get views(): RingsView[] {
     return this.nodes.map(({ nodeId, wide: { status }, connector: { findings, backbone } }) =>
       ringsViewOf({
+        names: {},
         nodeId,
         config: { name: status.ring, wide: status.wide, rings: [] },
         hasAddress: true,
