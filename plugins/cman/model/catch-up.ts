@@ -17,8 +17,8 @@ const ATTEMPTS_PER_FETCH = 10;
  * Brings a node to the newest version of the configuration that another member has announced.
  *
  * Invariant: it loads only a file that a member has run, and the node has no quorum until it runs that version and has announced its
- * votes. The file is either fetched, or it is the node's own with that version and, if any is announced, digest. Any other is a draft, which all
- * members would have to follow, so only a reload of all members loads it.
+ * votes. The file is either fetched, or it is the node's own with their version and digest. Where there is no digest, as with 0.7.0, the
+ * version decides. Any other file is a draft, which all members would have to follow, so only a reload of all members loads it.
  *
  * No decision depends on time. A member may be unable to send its file, and 0.7.0 never does. The node then waits for the operator.
  */
