@@ -44,7 +44,7 @@ describe('choraled with a cluster.conf', () => {
     write(1, port!, 5, 12000);
     const early = await cluster.command(1, 'cman', 'reload');
     expect(early.code).to.not.equal(0);
-    expect(early.stderr).to.contain('node 2: it has version 4: copy the new file there, and try again');
+    expect(early.stderr).to.match(/node 2 \(\S+\): it has version 4: copy the new file there, and try again/);
     expect(await valueOf('runtime.config.totem.token')).to.contain('10000');
     write(2, port!, 5, 12000);
     const newer = await cluster.command(1, 'reload');

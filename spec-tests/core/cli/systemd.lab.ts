@@ -52,7 +52,7 @@ describe('cli: what systemd is told', () => {
       await told.find(/^STOPPING=1$/);
       await told.find(/^STATUS=Handing over: slow: the database stops$/);
       await told.find(/^EXTEND_TIMEOUT_USEC=15000000$/);
-      await daemon.log.find(/Node 1 waits before it stops: slow: the database stops/);
+      await daemon.log.find(/Node 1 \(\S+\) waits before it stops: slow: the database stops/);
       daemon.child.kill('SIGUSR2');
       expect(await daemon.ended()).to.equal(0);
       const first = told.all.findIndex((line) => line === 'READY=1');

@@ -25,7 +25,7 @@ describe('a service that blocks the event loop of a daemon', () => {
       connection.send(requestMessage(0, new Uint8Array(0)));
       for (const hook of BLOCKING_HOOKS) {
         const time = String.raw`^\w{3} \d\d [\d:]{8}\.\d{3}`;
-        const text = String.raw`error   \[MAIN  ] service stuck has been blocking the event loop of node 1 for \d+ ms, in ${hook}\.`;
+        const text = String.raw`error   \[MAIN  ] service stuck has been blocking the event loop of node 1 \(\S+\) for \d+ ms, in ${hook}\.`;
         await daemon.log.find(new RegExp(`${time} ${text}`));
         const inFile = new RegExp(String.raw`${time} \[${daemon.child.pid}] \S+ choraled ${text}`, 'm');
         await eventually('the line in the file', () => inFile.test(readFileSync(file, 'utf8')));

@@ -119,8 +119,8 @@ describe('an expired lease', function () {
     await cluster.settled();
 
     const expected = new Map([
-      [3, /The lease of node 3 has expired/],
-      [1, /Node \d is gone/],
+      [3, /The lease of node 3 \(\S+\) has expired/],
+      [1, /Node \d \(\S+\) is gone/],
     ]);
     for (const host of expected.keys()) await cluster.daemon(host).stop();
     for (const [host, message] of expected) {

@@ -39,7 +39,7 @@ describe('interop: half of a two_node pair', function () {
 
   it('goes on after "chorale fence ack", without the fence service', async () => {
     lab.split([1], [2]);
-    await waits(second, /waiting for node 1, which may have gone on alone/);
+    await waits(second, /waiting for node 1 \(\S+\), which may have gone on alone/);
     await eventually('a write on the lower id', () => writes(first));
     await first.kill();
     expect(writes(second)).to.equal(false);
@@ -52,8 +52,8 @@ describe('interop: half of a two_node pair', function () {
     pacemaker.start(1, 2);
     await pacemaker.controller(1, 2);
     lab.split([1], [2]);
-    await waits(first, /waiting for node 2 to be fenced/);
-    await waits(second, /waiting for node 1 to be fenced/);
+    await waits(first, /waiting for node 2 \(\S+\) to be fenced/);
+    await waits(second, /waiting for node 1 \(\S+\) to be fenced/);
     await pacemaker.controller(2);
     expect([writes(first), writes(second)]).to.deep.equal([false, false]);
     await pacemaker.reset(1);

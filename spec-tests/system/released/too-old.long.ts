@@ -39,7 +39,7 @@ describe(`a daemon of ${LAST_REFUSED_RELEASE.version} and today's daemons`, func
     third.program = old;
     expect(await third.start().ended()).to.equal(255);
     for (const { output } of [cluster.daemon(1), third])
-      expect(output.text).to.match(/node 3 runs a release before 0\.7\.0.*upgrade it to 0\.7\.0 first/);
+      expect(output.text).to.match(/node 3(?: \(\S+\))? runs a release before 0\.7\.0.*upgrade it to 0\.7\.0 first/);
     await cluster.serves(1, 2);
     third.program = today;
     await cluster.start(3);
@@ -57,7 +57,7 @@ describe(`a daemon of ${LAST_REFUSED_RELEASE.version} and today's daemons`, func
     const before = storedFiles(third);
     third.program = today;
     expect(await third.start().ended()).to.equal(20);
-    expect(third.output.text).to.match(/node 3 gives way to nodes? [12].*upgrade all nodes to 0\.7\.0 first/);
+    expect(third.output.text).to.match(/node 3(?: \(\S+\))? gives way to nodes? [12].*upgrade all nodes to 0\.7\.0 first/);
     const after = storedFiles(third);
     expect(Object.keys({ ...before, ...after }).filter((path) => before[path] !== after[path])).to.deep.equal([]);
     third.program = old;

@@ -171,7 +171,7 @@ describe('embedded nodes', () => {
     const alone = await member('a', { a: nodes.a });
     await alone.map.set('color', 'red');
     const [b] = await Promise.all([member('b'), member('c')]);
-    const cause = `waiting for node ${alone.node.id}, which ran outside this ring`;
+    const cause = `waiting for node ${alone.node.id} (a), which ran outside this ring`;
     await eventually('the cause in the error', () =>
       b.map.get('color', { timeoutMs: 200 }).then(
         () => false,

@@ -70,8 +70,8 @@ describe(`a plugin on daemons that are upgraded from release ${PREVIOUS_RELEASE.
       await expectVersion(1);
       for (const node of NODES) {
         if (node === 3)
-          expect(await rig.refused(1, 'service', 'deploy', rig.write(sourceOf(base, 2)))).to.include(
-            'node 3 is too old',
+          expect(await rig.refused(1, 'service', 'deploy', rig.write(sourceOf(base, 2)))).to.match(
+            /node 3 \(\S+\) is too old/,
           );
         await stop(node);
         await (daemons[node - 1] = cluster.start(node)).isWith(cluster, NODES);

@@ -80,7 +80,7 @@ describe('healthy libcpg programs, in turns with Corosync and with default limit
       await begin(reader, ...writers);
       await sleep(40_000);
       if (one.kind === 'chorale')
-        expect(one.output.text).to.include(`process ${reader.child.pid} on node 3 reads too slowly`);
+        expect(one.output.text).to.match(new RegExp(`process ${reader.child.pid} on node 3 \\S+ reads too slowly`));
       return writers.reduce((sum, { counts }) => sum + counts!.sent, 0);
     });
     expect(ratio).to.be.above(0.8);

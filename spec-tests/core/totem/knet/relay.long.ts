@@ -97,7 +97,7 @@ describe('the relay on laboratory hosts', function () {
     it(`replaces a relay that vanishes, and readmits a node that restarts, with ${name} @alone`, async () => {
       const cluster = await start(all('chorale', 4), { transport: 'knet', totem: RELAY.totem, ...keys });
       await unnoticed(cluster, 'a broken pair', () => cluster.lab.split([1], [2]));
-      const relay = Number(/by node (\d)/.exec(await logged(cluster.lab, 1, /to node 2 are relayed/))![1]);
+      const relay = Number(/by node (\d)/.exec(await logged(cluster.lab, 1, /to node 2(?: \(\S+\))? are relayed/))![1]);
       const others = cluster.except(relay);
       const from = await cluster.lab.block([relay]);
       expect((await cluster.formed(others, from)).last).to.be.below(1000);
@@ -118,7 +118,7 @@ describe('the relay on laboratory hosts', function () {
     const lab = startOutside(3);
     await lab.oneRing();
     lab.split([1], [3]);
-    await logged(lab, 1, /to node 3 are relayed/);
+    await logged(lab, 1, /to node 3(?: \(\S+\))? are relayed/);
     const dlm = await openCpg({ path: lab.daemons[1]!.socket });
     try {
       await dlm.join('dlm:controld\0');
@@ -134,7 +134,7 @@ describe('the relay on laboratory hosts', function () {
     const lab = startOutside(3);
     await lab.oneRing();
     lab.split([1], [3]);
-    await logged(lab, 1, /to node 3 are relayed/);
+    await logged(lab, 1, /to node 3(?: \(\S+\))? are relayed/);
     lab.daemons[1]!.exec('sh', '-ec', 'mount -t tmpfs own /sys/module; mkdir /sys/module/drbd');
     await logged(lab, 2, /not in force: DRBD runs on node 2/);
     await logged(lab, 1, /not in force: node 2 .*DRBD/);
@@ -143,6 +143,6 @@ describe('the relay on laboratory hosts', function () {
 
   it('is not in force beside Corosync', async () => {
     const cluster = await start([...all('chorale'), 'corosync'], RELAY);
-    for (const host of [1, 2, 3]) await logged(cluster.lab, host, /not in force: node 4 is/);
+    for (const host of [1, 2, 3]) await logged(cluster.lab, host, /not in force: node 4(?: \(\S+\))? is/);
   });
 });

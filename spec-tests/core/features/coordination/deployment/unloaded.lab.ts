@@ -64,10 +64,10 @@ describe('a service that is no longer loaded', () => {
     for (const node of [1, 2]) await rig.cluster.command(node, 'plugin', 'load', file);
     expect(await rig.add(1, 'kept')).to.deep.equal([1, 'x']);
     for (const node of [1, 2]) await rig.run(node, 'plugin', 'unload', 'kept', '--force');
-    expect(await rig.refused(2, 'node', 'remove', '1')).to.include('node 1 stores its state without running it');
+    expect(await rig.refused(2, 'node', 'remove', '1')).to.match(/node 1 \(\S+\) stores its state without running it/);
 
     rmSync(join(rig.cluster.stateDirectory(2), 'kept.node2.durable'), { recursive: true });
     for (const node of [2, 3]) await rig.cluster.command(node, 'plugin', 'load', file);
-    await daemons[2]!.log.find(/waiting for node 1, which may store a state of this service/);
+    await daemons[2]!.log.find(/waiting for node 1 \(\S+\), which may store a state of this service/);
   });
 });
