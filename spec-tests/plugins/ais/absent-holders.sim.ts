@@ -83,7 +83,7 @@ describe('two nodes that have restarted out of reach of the third', () => {
     await restart();
     const reading = read(1);
     await expectWait(reading);
-    expect(status(2)).to.match(/node 3 may have later changes.*chorale accept-loss ckpt/);
+    expect(status(2)).to.match(/node 3 \(n3\) may have later changes.*chorale accept-loss ckpt/);
     cluster.partition();
     expect([await cluster.settled(reading), status(2)]).to.deep.equal(['kept', '']);
   });
@@ -96,7 +96,7 @@ describe('two nodes that have restarted out of reach of the third', () => {
     await expectWait(reading);
     await accept(2);
     expect(await cluster.settled(reading)).to.equal('NOT_EXIST');
-    expect(lines.join('\n')).to.include('on node 1 goes on without the last changes of node 3');
+    expect(lines.join('\n')).to.include('on node 1 (n1) goes on without the last changes of node 3 (n3)');
     await create(1, 'new');
     cluster.partition();
     await cluster.formed(1, 2, 3);
@@ -117,7 +117,7 @@ describe('two nodes that have restarted out of reach of the third', () => {
         agent.exit(0);
       });
     expect(await cluster.settled(getting)).to.equal('NOT_EXIST');
-    expect(lines.join('\n')).to.include('without the last changes of node 3, because it is fenced');
+    expect(lines.join('\n')).to.include('without the last changes of node 3 (n3), because it is fenced');
     await expectWait(reading);
   });
 

@@ -64,7 +64,7 @@ describe('a pushed cluster.conf', () => {
     await rejects(cluster.settled(push(fileOf(2).slice(0, -20))), /no node was changed/);
     await rejects(cluster.settled(push(fileOf(1, 'new'))), /version 1 is in use: raise config_version/);
     cluster.machine(3).disk.trouble = 'full';
-    await rejects(cluster.settled(push(fileOf(2))), /node 3: .* cannot be replaced: ENOSPC/);
+    await rejects(cluster.settled(push(fileOf(2))), /node 3 \(n3\): .* cannot be replaced: ENOSPC/);
     await expectEverywhere(fileOf(1), 1);
     expect([...cluster.machine(2).files.keys()].filter((path) => path.includes('cluster.conf.'))).to.deep.equal([]);
   });
@@ -160,7 +160,7 @@ describe('a pushed cluster.conf', () => {
   it('is not reloaded from files that differ under one version', async () => {
     await form();
     for (const id of cluster.nodeIds) cluster.machine(id).configuration = fileOf(2, id === 3 ? 'other' : 'one');
-    await rejects(cluster.settled(cluster.daemon(1).reload()), /no node uses version 2.*node 3: .*differs/);
+    await rejects(cluster.settled(cluster.daemon(1).reload()), /no node uses version 2.*node 3 \(n3\): .*differs/);
     expect(cluster.nodeIds.map(versionOf)).to.deep.equal([1, 1, 1]);
   });
 

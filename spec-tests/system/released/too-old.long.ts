@@ -57,7 +57,9 @@ describe(`a daemon of ${LAST_REFUSED_RELEASE.version} and today's daemons`, func
     const before = storedFiles(third);
     third.program = today;
     expect(await third.start().ended()).to.equal(20);
-    expect(third.output.text).to.match(/node 3(?: \(\S+\))? gives way to nodes? [12].*upgrade all nodes to 0\.7\.0 first/);
+    expect(third.output.text).to.match(
+      /node 3(?: \(\S+\))? gives way to nodes? [12].*upgrade all nodes to 0\.7\.0 first/,
+    );
     const after = storedFiles(third);
     expect(Object.keys({ ...before, ...after }).filter((path) => before[path] !== after[path])).to.deep.equal([]);
     third.program = old;

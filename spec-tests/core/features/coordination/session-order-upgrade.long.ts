@@ -111,7 +111,9 @@ describe('the upgrade of nodes of 0.7.0 that hold their sessions in different or
     cluster.start(2);
     await cluster.formed(...NODES);
     await cluster.run(1000);
-    expect(lines.join('\n')).to.match(/stops on node 2(?: \(\S+\))? and keeps its files: a later release has logged changes/);
+    expect(lines.join('\n')).to.match(
+      /stops on node 2(?: \(\S+\))? and keeps its files: a later release has logged changes/,
+    );
   });
 
   it('lasts when a node is downgraded afterwards', async () => {

@@ -88,14 +88,14 @@ describe('a ring with a node of a release before 0.7.0', function () {
       await cluster.run(15_000);
       expect([exits(), heard]).to.deep.equal([['Node 3 exits with code 255'], []]);
       expectServing(1, 2);
-      const advice = /node 3 runs a release before 0\.7\.0.*upgrade it to 0\.7\.0 first, or stop all nodes/;
+      const advice = /node 3 \(n3\) runs a release before 0\.7\.0.*upgrade it to 0\.7\.0 first, or stop all nodes/;
       for (const prefix of ['Refused to synchronize', 'Killed by node'])
         expect(log.find((line) => line.includes(prefix))).to.match(advice);
-      expect(conditionsOf(1).join()).to.include('node 3 was stopped');
+      expect(conditionsOf(1).join()).to.include('node 3 (n3) was stopped');
 
       await start({ 3: 'today' });
       expectServing(1, 2, 3);
-      expect(conditionsOf(1).join()).not.to.include('node 3 was stopped');
+      expect(conditionsOf(1).join()).not.to.include('node 3 (n3) was stopped');
     });
   }
 
@@ -115,7 +115,7 @@ describe('a ring with a node of a release before 0.7.0', function () {
     await start({ 3: 'today' }, 60_000);
     expect([exits(), fenced]).to.deep.equal([['Node 3 exits with code 20'], []]);
     expect(log.join('\n')).not.to.include('Failed to receive the leave message');
-    expect(log.join('\n')).to.match(/node 3 gives way to nodes 1, 2.*upgrade all nodes to 0\.7\.0 first/);
+    expect(log.join('\n')).to.match(/node 3 \(n3\) gives way to nodes 1 \(n1\), 2.*upgrade all nodes to 0\.7\.0 first/);
     expectServing(1, 2);
   });
 

@@ -59,7 +59,7 @@ describe('retained checkpoints, retained events and persistent queues', () => {
       await cluster.on(1, (programs) => programs.writeLarge('L'));
       await cluster.stop(1, 2, 3);
       await simulated.start();
-      const hasDiscarded = (): boolean => lines.some((line) => line.includes('ckpt on node 2 discards'));
+      const hasDiscarded = (): boolean => lines.some((line) => line.includes('ckpt on node 2 (n2) discards'));
       await simulated.until(hasDiscarded, 'the end of the second snapshot');
       simulated.crash(1);
       expect(await simulated.settled(read(cluster, 2))).to.equal('kept');
@@ -71,7 +71,7 @@ describe('retained checkpoints, retained events and persistent queues', () => {
       await cluster.on(1, (programs) => programs.writeLarge('L'));
       await cluster.stop(1, 2, 3);
       await simulated.start();
-      await simulated.until(() => lines.some((line) => line.includes('ckpt on node 1 has loaded')), 'the load');
+      await simulated.until(() => lines.some((line) => line.includes('ckpt on node 1 (n1) has loaded')), 'the load');
       await simulated.until(() => simulated.node(2).state === 'operational', 'the ring');
       await simulated.run(8);
       simulated.crash(1);
@@ -289,7 +289,7 @@ describe('retained checkpoints, retained events and persistent queues', () => {
         fill(cluster.simulated.disk(1), true);
         await cluster.stop(1);
         expect(cluster.lines.join('\n')).to.include(
-          'The state of service ckpt is lost, because node 1 cannot store it',
+          'The state of service ckpt is lost, because node 1 (n1) cannot store it',
         );
         fill(cluster.simulated.disk(1), false);
         await cluster.start(1);

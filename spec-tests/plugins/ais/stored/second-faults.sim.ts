@@ -192,7 +192,7 @@ describe('a checkpoint', () => {
       await cluster.stop(5);
       cluster.simulated.partition();
       await cluster.start(4);
-      expect(cluster.status(4)).to.include('node 5 may have later changes');
+      expect(cluster.status(4)).to.include('node 5 (n5) may have later changes');
       expect(await readAfter(cluster, 4, () => cluster.start(5))).to.equal('new');
     });
 
@@ -270,7 +270,7 @@ describe('a checkpoint', () => {
       await cluster.on(1, (programs) => programs.writeLarge('L'));
       await cluster.stopInTurn(...simulated.nodeIds);
       await simulated.start();
-      await cluster.logged(`ckpt on node ${size} has loaded`);
+      await cluster.logged(`ckpt on node ${size} (n${size}) has loaded`);
       await simulated.until(() => simulated.node(1).state === 'operational', 'the ring');
       await simulated.run(8);
       simulated.powerOff(size);
@@ -287,7 +287,7 @@ describe('a checkpoint', () => {
     cluster.simulated.disk(1).trouble = undefined;
     await cluster.start(1);
     expect(await read(cluster, 1)).to.equal(NONE);
-    expect(cluster.lines.join('\n')).to.match(/ckpt on node 1 goes on without .* crashed or could not store/);
+    expect(cluster.lines.join('\n')).to.match(/ckpt on node 1 \(n1\) goes on without .* crashed or could not store/);
   });
 
   it('returns with its holder if the majority has lost power before it could record the first change', async () => {

@@ -154,7 +154,9 @@ describe('chorale service deploy beside a node without system.manage_config', ()
     try {
       await rig.cluster.formed();
       const file = rig.write(counterSource('a', 'x'));
-      expect(await rig.refused(1, 'service', 'deploy', file)).to.match(/node 2 \(\S+\) cannot run deployed .*manage_config/);
+      expect(await rig.refused(1, 'service', 'deploy', file)).to.match(
+        /node 2 \(\S+\) cannot run deployed .*manage_config/,
+      );
       expect(await rig.refused(2, 'service', 'deploy', file)).to.include('this node accepts no deployments');
       expect(await rig.refused(2, 'service', 'remove', 'a', '--yes')).to.include('this node accepts no deployments');
     } finally {
