@@ -76,7 +76,7 @@ describe('a pair with a full disk', () => {
     cluster.simulated.crash(1);
     await expectWorkOn(2);
     const { text } = cluster.simulated.node(2).host.service('coordination')!.durability!.status;
-    expect(text).to.equal('the disk is full, failing or slow on node 2; free or repair it');
+    expect(text).to.equal('the disk is full, failing or slow on node 2 (n2); free or repair it');
     setDisk(2);
     await cluster.run(3000);
     expect(await cluster.write(2)).to.equal(true);

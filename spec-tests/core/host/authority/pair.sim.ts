@@ -261,7 +261,7 @@ describe('the authority', () => {
         );
         cluster.hasSwitch = false;
         simulated.powerOff(lost);
-        await expectWait(survivor, `waiting for node ${lost} to be fenced`);
+        await expectWait(survivor, `waiting for node ${lost} (n${lost}) to be fenced`);
         expect(cluster.authority(survivor).mayAct).to.equal(true);
         cluster.hasSwitch = true;
         await expectOnly(survivor);
@@ -274,8 +274,8 @@ describe('the authority', () => {
       await form(FENCED);
       cluster.hasSwitch = false;
       cluster.simulated.partition([1], [2]);
-      await expectWait(1, 'waiting for node 2 to be fenced');
-      await expectWait(2, 'waiting for node 1 to be fenced');
+      await expectWait(1, 'waiting for node 2 (n2) to be fenced');
+      await expectWait(2, 'waiting for node 1 (n1) to be fenced');
       await expectNoLoss();
     });
   });
@@ -297,7 +297,7 @@ describe('the authority', () => {
         await simulated.settled(openCpg(simulated.program(node)).then((cpg) => cpg.join(KNOWN_GROUPS.pacemakerFencer)));
       await cluster.run(5000);
       simulated.powerOff(lost);
-      await expectWait(survivor, `waiting for node ${lost} to be fenced`);
+      await expectWait(survivor, `waiting for node ${lost} (n${lost}) to be fenced`);
       lastFencing = wallClock().replace(' GMT', '');
       await expectOnly(survivor);
       expect([...calls]).to.deep.equal([`--last ${lost} --as-node-id`]);
