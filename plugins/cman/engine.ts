@@ -24,6 +24,7 @@ import {
   type Timer,
 } from 'chorale/sdk/engine';
 import { SERVICE_IDS, responseMessage, type MessageView } from 'chorale/sdk/library';
+import { withName } from 'chorale/sdk/internal';
 import { serveCcs } from './ccs/server.js';
 import { CMAN } from './conditions.js';
 import { hasBit, setBit } from './libcman/fields.js';
@@ -127,7 +128,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
       send,
       decide: (report) => uses.seat.decide(report),
       stateChanged: () => this.notify(eventPacket(Reason.STATE_CHANGE, Number(this.membership.isQuorate))),
-      isOutdated: (version, id) => this.catchUp.seen(version, id),
+      isOutdated: (node) => this.catchUp.seen(node),
       introduce: () => this.introduceAgain(() => undefined),
       end: (cause) => this.end(cause),
       nowUs,
@@ -166,7 +167,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     this.catchUp = new CatchUp({
       ...updating,
       retryMs: () => this.configuration.reloadRetryMs,
-      caughtUp: () => this.introduceAgain(() => this.membership.configurationFailed(false)),
+      caughtUp: () => this.introduceAgain(() => this.membership.configurationFailed(this.catchUp.isBehind)),
     });
     this.supervisor = new DiskSupervisor({
       nodeId,
@@ -429,7 +430,8 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
         return;
       }
       case Notice.KILL_NODE:
-        if (message.u32(at + 4) === this.context.nodeId) this.end(`node ${sender} has killed this node`);
+        if (message.u32(at + 4) === this.context.nodeId)
+          this.end(`node ${withName(sender, this.context.log)} has killed this node`);
         return;
       case Notice.LEAVE:
         membership.leaves(sender, message.u16(at + 2));

@@ -4,7 +4,7 @@ import { CmanCluster } from './cluster.js';
 import { NodeState } from '../../../plugins/cman/index.js';
 import { Fields } from '../../../plugins/cman/libcman/fields.js';
 import { Command, Reason } from '../../../plugins/cman/libcman/protocol.js';
-import { documentOf } from '../../../plugins/cman/model/document-of.js';
+import { digestOf, documentOf } from '../../../plugins/cman/model/document-of.js';
 
 const DOCUMENT = (attributes: object, cman: object, nodes: readonly object[]): string =>
   JSON.stringify([
@@ -79,6 +79,49 @@ describe('cman: its configuration', () => {
     await simulated.run(1100);
     expect([1, 2, 3].map((id) => cluster.isQuorate(id))).to.deep.equal([true, true, true]);
     expect(await versions(cluster)).to.deep.equal([2, 2, 2]);
+  });
+
+  it('a node that meets a still newer version while it loads one may not serve until it has that too', async () => {
+    const cluster = await CmanCluster.formed([1, 2, 3]);
+    const { simulated } = cluster;
+    const reloadWithout3 = async (version: number): Promise<void> => {
+      simulated.partition([1, 2], [3]);
+      await simulated.formed(1, 2);
+      for (const id of [1, 2]) write(cluster, id, { 'totem.config_version': version });
+      await cluster.settled(cluster.client(1).reload());
+      simulated.partition();
+      await simulated.formed(1, 2, 3);
+    };
+    const delayed: (() => void)[] = [];
+    cluster.daemons.get(3)!.finishReload = (finish) => void delayed.push(finish);
+    write(cluster, 3, { 'totem.config_version': 2 });
+    await reloadWithout3(2);
+    await reloadWithout3(3);
+    delayed.shift()!();
+    await simulated.run(100);
+    expect([await versions(cluster), cluster.isQuorate(3)]).to.deep.equal([[3, 3, 2], false]);
+    write(cluster, 3, { 'totem.config_version': 3 });
+    await simulated.run(1100);
+    delayed.shift()!();
+    await simulated.run(100);
+    expect([await versions(cluster), cluster.isQuorate(3)]).to.deep.equal([[3, 3, 3], true]);
+  });
+
+  it('has a digest that covers the values of known attributes only, because any other may be a secret', () => {
+    const digestWith = (device: object, cman: object = {}, own: object = {}, fs: object = {}): string => {
+      const children = [
+        ['cman', cman, []],
+        ['fencedevices', {}, [['fencedevice', { name: 'a', agent: 'b', ...device }, []]]],
+        ['rm', {}, [['service', { name: 'db' }, [['fs', fs, []]]]]],
+        ['backup', own, []],
+      ];
+      return digestOf({ get: () => JSON.stringify(['cluster', {}, children]), keys: () => [] });
+    };
+    const withSecret = (pin: string): string => digestWith({ pin }, { pin }, { pin, name: pin }, { pin });
+    expect(withSecret('1234')).to.equal(withSecret('5678'));
+    const others = [{ pin: '1234' }, { agent: 'c' }, {}].map((device) => digestWith(device));
+    others.push(...['/a', '/b'].map((mountpoint) => digestWith({}, {}, {}, { mountpoint })));
+    expect(new Set(others).size).to.equal(others.length);
   });
 
   for (const outdated of [1, 5]) {
