@@ -16,11 +16,12 @@ const ATTEMPTS_PER_FETCH = 10;
 /**
  * Brings a node to the newest version of the configuration that another member has announced.
  *
- * Invariant: it loads only a file that a member has run, and the node has no quorum until it runs that version and has announced its
- * votes. The file is either fetched, or it is the node's own with their version and digest. Where there is no digest, as with 0.7.0, the
- * version decides. Any other file is a draft, which all members would have to follow, so only a reload of all members loads it.
+ * Invariant: the node has no quorum until it runs at least that version, and has announced its votes. It loads a file that a member has
+ * run: either a fetched one, or its own if that has their version and digest. Without a digest, as with 0.7.0, the version decides.
  *
- * No decision depends on time. A member may be unable to send its file, and 0.7.0 never does. The node then waits for the operator.
+ * Any other file is a draft, which all members would have to follow. A member may be unable to send its file, and 0.7.0 never does. If
+ * most members have that version, the node then waits for the operator. Otherwise that wait would stop the cluster, so it loads its
+ * draft, as cman does. Time only chooses between the two files, and never gives quorum.
  */
 export class CatchUp {
   /** The newest version seen on another node, and the digest of each node that has announced it. */
@@ -87,9 +88,16 @@ export class CatchUp {
     // A reload of all members may have come during the read.
     if (!this.isBehind) return false;
     if (isFetched) return refusal === undefined && version >= this.wanted.version;
+    if (this.wouldStopCluster) return version >= this.wanted.version;
     const announced = [...this.wanted.holders.values()].filter((one) => one !== '');
     const isDraft = announced.length > 0 && announced.every((one) => digestsDiffer(one, digest));
     return version === this.wanted.version && !isDraft;
+  }
+
+  /** A few nodes have loaded their version while they were cut off, and a fetch has had two retries to succeed. */
+  private get wouldStopCluster(): boolean {
+    const { holders, attempts } = this.wanted;
+    return attempts >= 2 && 2 * holders.size < this.dependencies.membership.nodes.memberIds.length;
   }
 
   /** Even a successful attempt leaves the node behind if a newer version has been announced meanwhile. */

@@ -217,7 +217,7 @@ describe('a pushed cluster.conf', () => {
     await expectEverywhere(open(2), 2);
   });
 
-  it('is loaded only by a reload if it is later than the version that a cut-off node has loaded', async () => {
+  it('is loaded without a reload if the majority would otherwise wait for the lost file of a cut-off node', async () => {
     await form();
     cluster.partition([1, 2], [3]);
     await cluster.formed(3);
@@ -227,9 +227,6 @@ describe('a pushed cluster.conf', () => {
     cluster.partition();
     await cluster.formed(1, 2, 3);
     await cluster.run(15_000);
-    expect(cluster.nodeIds.map(versionOf)).to.deep.equal([1, 1, 2]);
-    await cluster.settled(cluster.daemon(1).reload());
-    await cluster.run(1000);
     await expectEverywhere(fileOf(3), 3);
   });
 

@@ -126,18 +126,14 @@ class ManualOperator implements Operator {
   }
 }
 
-const versionOf = ({ config }: SimDaemon): number => Number(config.totem.configVersion);
-
 /** The operator of a cluster.conf, who copies each version to all hosts, and then runs `cman_tool version -r`. */
 class CmanOperator implements Operator {
   private static readonly SERVICE = `<service name="${SECOND}"><script name="${SECOND}" file="/etc/init.d/${SECOND}"/></service>`;
   remedies = 0;
   private version = 1;
-  /** The last daemon of each node. */
-  private readonly latest = new Map<number, SimDaemon>();
   /** The sequence number of the first ring on which a daemon was a member of the cluster beside others. */
   private readonly joinedAt = new WeakMap<SimDaemon, number>();
-  /** The ring on which a daemon was last reloaded as a remedy. Other nodes may have begun their stop before that. */
+  /** The ring on which a daemon was last reloaded after an exit. Other nodes may have begun their stop before that. */
   private readonly remediedAt = new WeakMap<SimDaemon, number>();
 
   /** @param amf if AMF runs in place of the resource manager */
@@ -180,18 +176,9 @@ class CmanOperator implements Operator {
   }
 
   daemonStarted(daemon: SimDaemon): void {
-    this.latest.set(daemon.node.nodeId, daemon);
     (daemon.node.host.service('quorum')!.engine as QuorumEngine).onReport(({ members, ringId }) => {
       if (members.length > 1 && !this.joinedAt.has(daemon)) this.joinedAt.set(daemon, ringId.seq);
-      queueMicrotask(() => this.remedyWait(daemon, members));
     });
-  }
-
-  /** A node that has missed a version cannot catch up if a later one has replaced that in all files. Its log then asks for a reload. */
-  private remedyWait(daemon: SimDaemon, members: readonly number[]): void {
-    const newest = Math.max(...members.map((id) => versionOf(this.latest.get(id) ?? daemon)));
-    const isWaiting = versionOf(daemon) < newest && newest < this.version;
-    if (isWaiting && daemon.isRunning) void this.reloadAsRemedy(daemon);
   }
 
   /**
@@ -199,6 +186,7 @@ class CmanOperator implements Operator {
    * That excuses no exit of a member, and none beside a member that has the version already.
    */
   remedyExit(exited: SimDaemon, running: readonly SimDaemon[]): boolean {
+    const versionOf = ({ config }: SimDaemon): number => Number(config.totem.configVersion);
     const { exit } = exited;
     if (!exit?.reason.startsWith(`this node has version ${versionOf(exited)} of the configuration`)) return false;
     const wasMember = (daemon: SimDaemon): boolean =>
@@ -206,12 +194,12 @@ class CmanOperator implements Operator {
       Math.max(this.joinedAt.get(daemon) ?? Infinity, this.remediedAt.get(daemon) ?? 0) < exit.ringSeq;
     if ([exited, ...running].some((daemon) => wasMember(daemon) && versionOf(daemon) >= versionOf(exited)))
       return false;
-    for (const daemon of running) if (versionOf(daemon) < this.version) void this.reloadAsRemedy(daemon);
+    for (const daemon of running) if (versionOf(daemon) < this.version) void this.reloadAfterExit(daemon);
     return true;
   }
 
   /** The exit can interrupt the first reload, whose error then says "try again". */
-  private async reloadAsRemedy(daemon: SimDaemon): Promise<void> {
+  private async reloadAfterExit(daemon: SimDaemon): Promise<void> {
     const reload = () => Promise.race([daemon.reload({ force: true }), daemon.ended]);
     this.remediedAt.set(daemon, daemon.node.orderedRing?.ringId.seq ?? 0);
     this.remedies++;
