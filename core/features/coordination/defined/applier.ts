@@ -1,3 +1,4 @@
+import { withName } from '../../../base/node-list.js';
 import { concat } from '../../../base/bytes.js';
 import type { Steps } from '../../../base/turns.js';
 import { turnsOf } from '../../../host/turns/scheduler.js';
@@ -113,7 +114,7 @@ export class Applier {
       : `runs again in ${timer.delayMs} ms`;
     this.host.context.log.log(
       'warning',
-      `A timer of ${this.host.name}.${timer.name} has failed in attempt ${timer.attempts!}${node ? ` on node ${node}` : ''}, and ${next}: ${timer.error!}`,
+      `A timer of ${this.host.name}.${timer.name} has failed in attempt ${timer.attempts!}${node ? ` on node ${withName(node, this.host.context.log)}` : ''}, and ${next}: ${timer.error!}`,
     );
   }
 }

@@ -1,3 +1,4 @@
+import { withName } from '../../../base/node-list.js';
 import type { Clock, Timer } from '../../../base/clock.js';
 import { attempt } from '../../../base/errors.js';
 import type { Budget } from '../budget/budget.js';
@@ -301,7 +302,10 @@ export class Runner {
   private slow(task: number): void {
     const { name, incidents, context } = this.host;
     if (this.groups![0]!.kind === GroupKind.MIGRATION)
-      return context.log.log('notice', `Service ${name} is still migrating its state on node ${context.nodeId}`);
+      return context.log.log(
+        'notice',
+        `Service ${name} is still migrating its state on node ${withName(context.nodeId, context.log)}`,
+      );
     const handler = this.nameOf(this.tasks[task]!);
     incidents.report(handler, `${handler} has run for more than ${SLOW_MS} ms, while other calls had to wait`);
   }

@@ -1,3 +1,4 @@
+import { withName } from '../../../base/node-list.js';
 import type { PluginContext } from '../../../host/contract/plugin.js';
 import { WideTopicMessage, type TopicMessage } from '../protocol/topics.proto.js';
 import type { Nothing } from '../../../client/protocol/operations.js';
@@ -97,7 +98,10 @@ export class WidePublisher {
       wide = WideTopicMessage.view(data);
     } catch (thrown) {
       // The exception would stop the service for wide groups.
-      return this.context.log.log('warning', `A topic message of node ${sender} is dropped: ${String(thrown)}`);
+      return this.context.log.log(
+        'warning',
+        `A topic message of node ${withName(sender, this.context.log)} is dropped: ${String(thrown)}`,
+      );
     }
     // Another ring may have other wide topics, and this ring's may have changed. A late message would come after newer local ones.
     const isWide = wide.message !== undefined && this.topics.isWide(encoder.encode(wide.message.topic));
