@@ -3,7 +3,7 @@ import { SaError } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { concatInSteps } from './copy.js';
 import { Iteration } from './iteration.js';
-import { READ_PART_BYTES } from './protocol.js';
+import { PART_BYTES, READ_PART_BYTES } from './protocol.js';
 
 interface Reader {
   readonly iterations: Map<number, Iteration>;
@@ -24,6 +24,8 @@ interface Rest {
 const MAX_READ_BYTES = 256 * 1024 * 1024;
 /** Maximum open iterations per client; more is ERR_NO_RESOURCES. */
 const MAX_ITERATIONS = 1000;
+/** A reply with more ids or sizes than this would not fit a datagram beside `READ_PART_BYTES` of data. */
+const MAX_LIST_BYTES = 64 * 1024;
 
 /** Per-node state of local clients: large reads in progress, and iterations. */
 export class LocalReads {
@@ -44,23 +46,28 @@ export class LocalReads {
     }
   }
 
-  /** Joins the data for a reply that is sent at once. Data that does not fit is kept under the number `rest`. */
-  *collect(owner: OwnerId, parts: readonly Uint8Array[]): Steps<FirstPart> {
-    if (parts.length === 1) return this.firstPartOf(owner, parts[0]!);
+  /**
+   * Joins the data for a reply that is sent at once. Data that does not fit is kept under the number `rest`.
+   *
+   * @param listBytes the size of the ids or sizes in the same reply
+   */
+  *collect(owner: OwnerId, parts: readonly Uint8Array[], listBytes: number): Steps<FirstPart> {
+    const room = listBytes > MAX_LIST_BYTES ? PART_BYTES : READ_PART_BYTES;
+    if (parts.length === 1) return this.firstPartOf(owner, parts[0]!, room);
     this.checkRoom(owner, lengthOf(parts));
-    return this.firstPartOf(owner, yield* concatInSteps(parts), false);
+    return this.firstPartOf(owner, yield* concatInSteps(parts), room, false);
   }
 
   /** The same for one part. Throws ERR_NO_RESOURCES. */
-  firstPartOf(owner: OwnerId, data: Uint8Array, isView = true): FirstPart {
-    if (data.length <= READ_PART_BYTES) return { data, rest: 0 };
+  firstPartOf(owner: OwnerId, data: Uint8Array, room = READ_PART_BYTES, isView = true): FirstPart {
+    if (data.length <= room) return { data, rest: 0 };
     this.checkRoom(owner, data.length);
     const { rests } = this.reader(owner);
     const rest = (this.lastRest = nextNumber(this.lastRest, rests));
     const kept = { data };
     rests.set(rest, kept);
     if (isView) this.views.add(kept);
-    return { data: data.subarray(0, READ_PART_BYTES), rest };
+    return { data: data.subarray(0, room), rest };
   }
 
   /** Returns a chunk of a large read, and frees the read with its last chunk. Throws ERR_NOT_EXIST. */

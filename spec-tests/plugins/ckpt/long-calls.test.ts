@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { B_01_01, SA_TIME_END, SaErrorCode } from 'chorale/sdk';
 import { finishSteps } from 'chorale/sdk/engine';
 import { MAX_ID_BYTES } from '../../../plugins/ckpt/attributes.js';
+import type { ChangeBatch } from '../../../plugins/ckpt/changes.js';
 import { CkptLibrary } from '../../../plugins/ckpt/client.js';
 import { WriteReply, WriteRequest } from '../../../plugins/ckpt/messages.proto.js';
 import { LONG_REQUEST_BYTES, Operations, PART_BYTES } from '../../../plugins/ckpt/protocol.js';
@@ -12,6 +13,8 @@ import { A1, CkptCluster, READ, RWC, WRITE, bytes, text } from './cluster.js';
 import { Rogue } from './rogue.js';
 
 const SIZE = 4.5 * PART_BYTES;
+/** Under the usual net.core.wmem_max. Linux doubles the limit, and subtracts 32 bytes. */
+const DATAGRAM_BYTES = 2 * 212_992 - 32;
 const LARGE = { ...A1, maxSectionSize: 40 * PART_BYTES, checkpointSize: 160 * PART_BYTES };
 
 async function started() {
@@ -159,9 +162,40 @@ describe('CKPT calls that exceed one message', function () {
       await all.create(checkpoint, id, 'a'.repeat(LONG_REQUEST_BYTES));
       await all.settled(checkpoint.sectionOverwrite(id, 'b'.repeat(LONG_REQUEST_BYTES)));
     }
-    // Linux doubles the limit, and subtracts 32 bytes.
-    expect(longest).to.be.within(LONG_REQUEST_BYTES, 2 * 212_992 - 32);
+    expect(longest).to.be.within(LONG_REQUEST_BYTES, DATAGRAM_BYTES);
   });
+
+  for (const call of ['a batch of changes with long ids', 'a read of many elements'])
+    it(`answers ${call} in messages that fit such a datagram`, async () => {
+      const all = await CkptCluster.of([1]);
+      const program = all.ais.cluster.program(1);
+      let longest = 0;
+      const connect = async (service: string) => {
+        const connection = await program.connect(service);
+        const onEvent = connection.onEvent.bind(connection);
+        connection.onEvent = (listener) =>
+          onEvent((message) => {
+            longest = Math.max(longest, message.length);
+            listener(message);
+          });
+        return connection;
+      };
+      const library = new CkptLibrary({ connect, clock: program.clock, entropy: program.entropy });
+      const ckpt = await all.settled(library.initialize({}, B_01_01));
+      const attributes = { ...LARGE, maxSectionIdSize: MAX_ID_BYTES };
+      const checkpoint = await all.settled(ckpt.checkpointOpen('C', attributes, RWC, SA_TIME_END));
+      for (const letter of 'ab') await all.create(checkpoint, letter.repeat(60_000), '');
+      await all.create(checkpoint, 's', 'a'.repeat(SIZE));
+      if (call === 'a read of many elements') {
+        const read = await all.settled(checkpoint.read(Array(60_000).fill({ sectionId: 's', dataSize: 128 })));
+        expect(text(read.at(-1)!)).to.equal('a'.repeat(128));
+      } else {
+        const changes = await all.settled(checkpoint.track());
+        const batch = (await all.settled(changes[Symbol.asyncIterator]().next())).value as ChangeBatch;
+        expect(text(batch.sections.at(-1)!.data!)).to.equal('a'.repeat(SIZE));
+      }
+      expect(longest).to.be.within(PART_BYTES, DATAGRAM_BYTES);
+    });
 
   it('leaves no byte of the old content after a shorter overwrite', async () => {
     const { all, checkpoint } = await started();
