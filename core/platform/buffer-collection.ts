@@ -15,6 +15,7 @@ const MIN_GROWTH_BYTES = 3 * MIB;
 const MAX_GROWTH_BYTES = 16 * MIB;
 /** A snapshot keeps up to 32 MiB of the map's history alive. Beyond this growth, V8 collects whatever the room is. */
 const BUFFER_ROOM_BYTES = 64 * MIB;
+const WIDE_ROOM_MS = 10_000;
 /** A daemon's thread looks at its heap after buffers of this size. */
 const WATCH_BYTES = MIB;
 /** A program does so after messages of this size, which have several copies. */
@@ -26,7 +27,9 @@ type Collect = (options: { type: 'minor' }) => void;
 
 let collect: Collect | undefined;
 let isMarking = false;
-let isRoomWide = false;
+/** By how many times its size the heap may grow between two full collections. */
+let heapGrowth = 1;
+let narrowing: NodeJS.Timeout | undefined;
 let uncheckedBytes = 0;
 let leastBytes = Infinity;
 
@@ -41,15 +44,16 @@ export function collectBuffersEarly(): void {
 
 /**
  * `setV8Flags` lets the heap double between two full collections. While long messages flow, buffers get their own room on top of that.
- * V8 reads the flag at the end of the next full collection, after which `watchMarking` resets it.
+ * The flag holds for all threads, whose heaps may be larger, so it returns to its value soon afterwards.
  */
 function widenRoom(heapBytes: number): void {
-  if (!isRoomWide) setHeapGrowth(1 + BUFFER_ROOM_BYTES / heapBytes);
-  isRoomWide = true;
+  setHeapGrowth(1 + Math.round(BUFFER_ROOM_BYTES / heapBytes));
+  (narrowing ??= setTimeout(setHeapGrowth, WIDE_ROOM_MS, 1).unref()).refresh();
 }
 
 function setHeapGrowth(share: number): void {
-  setFlagsFromString(`--heap-growing-percent=${Math.round(100 * share)}`);
+  if (share !== heapGrowth) setFlagsFromString(`--heap-growing-percent=${100 * share}`);
+  heapGrowth = share;
 }
 
 /** For a client library, which has sent or received so many bytes. It leaves a program alone while only the program allocates. */
@@ -87,11 +91,8 @@ function collectIfGrown(growthOf: (heapBytes: number) => number, collected?: (he
 
 function watchMarking(): void {
   new PerformanceObserver((list) => {
-    const kinds = list.getEntries().map((entry) => (entry as unknown as { detail: { kind: number } }).detail.kind);
-    isMarking = kinds.at(-1) === constants.NODE_PERFORMANCE_GC_INCREMENTAL;
-    if (!isRoomWide || !kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) return;
-    setHeapGrowth(1);
-    isRoomWide = false;
+    const { detail } = list.getEntries().at(-1) as unknown as { detail: { kind: number } };
+    isMarking = detail.kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL;
   }).observe({ type: 'gc' });
 }
 
