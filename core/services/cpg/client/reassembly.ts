@@ -1,5 +1,8 @@
-import { uninitialized } from '../../../base/bytes.js';
+import { fillWith, uninitialized } from '../../../base/bytes.js';
 import { FragmentType } from '../protocol.js';
+
+/** Beyond this size, memory follows the bytes that have arrived, and not the length that a sender claims. */
+const MAX_ANNOUNCED_BYTES = 64 * 1024 * 1024;
 
 /** A message fragment. `data` may be a view of the connection's memory. */
 export interface Fragment {
@@ -12,7 +15,8 @@ export interface Fragment {
 }
 
 interface Unfinished {
-  readonly bytes: Uint8Array;
+  readonly messageLength: number;
+  bytes: Uint8Array;
   length: number;
 }
 
@@ -23,14 +27,18 @@ export class Reassembly {
   /** Returns the whole message after its last fragment. An inconsistent fragment discards the sender's partial message. */
   add({ nodeId, pid, type, messageLength, data }: Fragment): Uint8Array | undefined {
     const key = `${nodeId} ${pid}`;
-    // As in libcpg. Only the pages that fragments have filled take memory.
-    if (type === FragmentType.FIRST) this.unfinished.set(key, { bytes: uninitialized(messageLength), length: 0 });
+    if (type === FragmentType.FIRST) {
+      const bytes = uninitialized(Math.min(messageLength, MAX_ANNOUNCED_BYTES));
+      this.unfinished.set(key, { messageLength, bytes, length: 0 });
+    }
     const message = this.unfinished.get(key);
     if (!message) return undefined;
-    if (message.bytes.length !== messageLength || message.length + data.length > messageLength) {
+    if (message.messageLength !== messageLength || message.length + data.length > messageLength) {
       this.unfinished.delete(key);
       return undefined;
     }
+    if (message.length + data.length > message.bytes.length)
+      message.bytes = fillWith(uninitialized(Math.min(messageLength, 2 * message.bytes.length)), [message.bytes]);
     message.bytes.set(data, message.length);
     message.length += data.length;
     if (type !== FragmentType.LAST) return undefined;

@@ -315,6 +315,21 @@ describe('CPG client: fragments', () => {
     expect(run(part(1, 'xx'), part(1, 'abc'), part(3, 'def'))).to.deep.equal([undefined, undefined, 'abcdef']);
   });
 
+  it('allocates little for an announced length, and grows with a very long message', () => {
+    const reassembly = new Reassembly();
+    const before = process.memoryUsage().arrayBuffers;
+    reassembly.add(part(1, 'ab', 2 ** 32 - 1));
+    expect(process.memoryUsage().arrayBuffers - before).to.be.below(2 ** 27);
+    const data = new Uint8Array(1_000_000);
+    const wholes = Array.from({ length: 70 }, (_, at) =>
+      reassembly.add({ ...part(at === 0 ? 1 : at < 69 ? 2 : 3, '', 70_000_000), data: data.fill(at) }),
+    );
+    const whole = wholes.at(-1)!;
+    expect([whole.length, whole[0], whole[66_999_999], whole[67_000_000], whole.at(-1)]).to.deep.equal([
+      70_000_000, 0, 66, 67, 69,
+    ]);
+  });
+
   it('drops the message of a process that left', () => {
     const reassembly = new Reassembly();
     reassembly.add(part(1, 'abc'));
