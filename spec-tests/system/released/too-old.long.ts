@@ -13,7 +13,10 @@ function storedFiles(daemon: Daemon): Record<string, string> {
   const files = entries.filter((entry) => entry.isFile() && !/^(ringid_|blackbox)/.test(entry.name));
   const paths = files.map(({ parentPath, name }) => join(parentPath, name));
   const trimmed = (bytes: Buffer): string => bytes.toString('hex', 0, bytes.findLastIndex((byte) => byte !== 0) + 1);
-  return Object.fromEntries(paths.map((path) => [path, trimmed(readFileSync(path))]));
+  // Each start notes its release in the owner's record, which the old release writes again.
+  const contentOf = (path: string): string =>
+    /owner_\d+$/.test(path) ? readFileSync(path, 'utf8').replace(',"format":2', '') : trimmed(readFileSync(path));
+  return Object.fromEntries(paths.map((path) => [path, contentOf(path)]));
 }
 
 describe(`a daemon of ${LAST_REFUSED_RELEASE.version} and today's daemons`, function () {
