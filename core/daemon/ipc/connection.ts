@@ -184,6 +184,11 @@ export class Connection implements ClientChannel, Multicaster {
     return this.port?.hasBulk === true;
   }
 
+  /** Its only request waits for the ring. */
+  get waitsForRingAlone(): boolean {
+    return this.held >= 0 && this.unread === 0;
+  }
+
   /** Requests that wait in shared memory. Those behind one that waits for the ring count as any number: a few long ones fill that memory. */
   get unread(): number {
     const unread = this.carrier?.unread ?? 0;

@@ -24,7 +24,10 @@ export class RecentClients {
 
   /** Call before serving: lets the requests of a flooding client accumulate. */
   pauseForFlood(): void {
-    if (this.senders.size > 0) this.pauses?.pauseIfWorthIt();
+    if (this.senders.size === 0) return;
+    // Such a request is no sign of a flood. But the ring is full, and a pause would only delay the token that makes room.
+    for (const sender of this.senders) if (sender.waitsForRingAlone) return;
+    this.pauses?.pauseIfWorthIt();
   }
 
   /** Marks a client as active. */
