@@ -1,5 +1,6 @@
 import { constants } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { lengthOf } from '../base/bytes.js';
 import { messageOf } from '../base/errors.js';
 import type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../base/service-disk.js';
 import { blockingCall } from './blocking-calls.js';
@@ -157,8 +158,7 @@ export class DirectoryDisk implements ServiceDisk {
   private write({ name, offset, parts }: Write, done: Done): void {
     const file = this.files.get(name)!;
     file.isBusy = true;
-    let length = 0;
-    for (const part of parts) length += part.length;
+    const length = lengthOf(parts);
     const finish = (cause: string | undefined): void => {
       file.isBusy = false;
       if (cause === undefined) return done(OK);

@@ -1,3 +1,4 @@
+import { fillWith } from '../base/bytes.js';
 import { attempt, messageOf } from '../base/errors.js';
 import { systemError } from './blocking-calls.js';
 import type { OpenFile } from './file-system.js';
@@ -35,7 +36,7 @@ export function writeParts(
       (error: unknown) => process.nextTick(done, messageOf(error), 0),
     );
   }
-  for (let i = 0, at = 0; i < parts.length; at += parts[i++]!.length) thread.buffer.set(parts[i]!, at);
+  fillWith(thread.buffer, parts);
   pending = done;
   thread.native.write(file.fd, length, offset);
 }

@@ -1,3 +1,4 @@
+import { lengthOf } from '../../base/bytes.js';
 import { invariant } from '../../base/invariant.js';
 import { BLOCK_BYTES, BLOCK_HEADER_BYTES, blockSize, encodeBlock } from './blocks.js';
 import {
@@ -25,7 +26,7 @@ export interface Body {
 }
 
 export function bodyOf(parts: Uint8Array[]): Body {
-  return { parts, length: parts.reduce((sum, { length }) => sum + length, 0) };
+  return { parts, length: lengthOf(parts) };
 }
 
 /** Groups encoded records into bodies, and joins those that are adjacent in memory. */
