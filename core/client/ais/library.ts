@@ -11,11 +11,11 @@ import { REQUEST_HEADER_BYTES } from '../protocol/client-message.js';
 import { sessionTextOf } from '../protocol/connection-errors.js';
 import {
   EventReader,
+  Raw,
   RequestWriter,
   decodeEvent,
   partsOf,
   viewed,
-  type Codec,
   type Notice,
   type Operation,
 } from '../protocol/operations.js';
@@ -301,7 +301,7 @@ export abstract class AisHandle<C extends object> {
       if (reply !== undefined) return await reply;
       // The program may change its buffers as soon as the call has returned its promise.
       const body = concat(partsOf(operation.request, request));
-      const encoded = { id: operation.id, kind: operation.kind, request: ENCODED, reply: operation.reply };
+      const encoded = { id: operation.id, kind: operation.kind, request: Raw, reply: operation.reply };
       while (reply === undefined) {
         await this.#within(deadline, this.#connection.writable());
         reply = this.#attempt(encoded, body, deadline, options);
@@ -516,8 +516,6 @@ export abstract class AisHandle<C extends object> {
 }
 
 const nothing = new Uint8Array(0);
-const ENCODED: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes.slice() };
-
 class SendQueueFull extends SaError {
   constructor() {
     super('ERR_TRY_AGAIN', 'too many requests are queued for the service; try again when some have completed');

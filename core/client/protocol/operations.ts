@@ -48,6 +48,13 @@ export const Nothing: Codec<Nothing> = {
   decode: () => ({}),
 };
 
+/** Bytes as they are. */
+export const Raw: Codec<Uint8Array> = {
+  encode: (bytes) => bytes,
+  decode: (bytes) => new Uint8Array(bytes),
+  view: (bytes) => bytes,
+};
+
 /** A codec for JSON. It does not check the type: see an operation's `validate`. */
 export function jsonCodec<T>(): Codec<T> {
   const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];

@@ -1,8 +1,8 @@
-import { Nothing, local, notice, type Codec } from './operations.js';
+import { Nothing, Raw, local, notice, type Codec } from './operations.js';
 import { AttachRequest, Attached, Count, Detached, NodeState } from './sessions.proto.js';
 
 export { ClusterError } from './cluster-error.js';
-export { Nothing, notice } from './operations.js';
+export { Nothing, Raw, notice } from './operations.js';
 export type { Codec, Notice } from './operations.js';
 
 /** An operation of a service with sessions. Its id is unique in the service, and `FIRST_PART_ID` or higher. */
@@ -58,13 +58,6 @@ export const WINDOW_CALLS = 4096;
 export const WINDOW_BYTES = 1024 * 1024;
 /** The node sends no further output while the client has not acknowledged this many bytes. */
 export const OUTPUT_WINDOW_BYTES = 4 * FRAGMENT_BYTES;
-
-/** Bytes as they are. */
-export const Raw: Codec<Uint8Array> = {
-  encode: (bytes) => bytes,
-  decode: (bytes) => new Uint8Array(bytes),
-  view: (bytes) => bytes,
-};
 
 /** Changes that the engine itself applies. */
 export const SessionChange = {

@@ -5,7 +5,7 @@ import { reasonOf } from '../event-stream.js';
 import { SaError } from '../protocol/ais/error.js';
 import { ClusterError } from '../protocol/cluster-error.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
-import { REQUEST_HEAD_BYTES, type Codec, type Operation } from '../protocol/operations.js';
+import { REQUEST_HEAD_BYTES, Raw, type Operation } from '../protocol/operations.js';
 import type { Rpc } from '../protocol/rpc.js';
 import { causeOf, type Link } from './link.js';
 
@@ -31,7 +31,6 @@ const BUSY_RETRY_MS = 20;
 /** A node gives these without running the handler, so they say nothing about an earlier attempt. */
 const NODE_REFUSALS = ['SA_AIS_ERR_NOT_SUPPORTED', 'SA_AIS_ERR_NO_SPACE'];
 const MAX_REQUEST_BYTES = MAX_CLIENT_MESSAGE_BYTES - REQUEST_HEAD_BYTES;
-export const Encoded: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes };
 
 /**
  * The calls of a generated client. The invariant: a request is sent again only if no earlier attempt can have taken effect, or if its
@@ -71,7 +70,7 @@ export class Calls {
         if (this.count === 0) this.countChanged();
       };
       const { id, kind, reply, name, isIdempotent } = rpc;
-      const operation = { id, kind, reply, name, isIdempotent, request: Encoded };
+      const operation = { id, kind, reply, name, isIdempotent, request: Raw };
       const call: Call = { operation, request, settle, isUnderWay: false, wasLost: false };
       const aborted = (): void => settle(reasonOf(signal!));
       const timer = this.link.clock.timer(() => this.#expire(call, timeoutMs));

@@ -7,7 +7,8 @@ import { EventStream } from '../event-stream.js';
 import type { SaError } from '../protocol/ais/error.js';
 import { ClusterError } from '../protocol/cluster-error.js';
 import type { Rpc, StreamRpc } from '../protocol/rpc.js';
-import { Calls, Encoded, encoded, type CallLimits } from './calls.js';
+import { Raw } from '../protocol/operations.js';
+import { Calls, encoded, type CallLimits } from './calls.js';
 import type { RpcConnection } from './connection.js';
 import { Link, causeOf, isOutage } from './link.js';
 
@@ -149,7 +150,7 @@ export abstract class RpcClient implements Disposable {
       const { signal } = (attempt = new AbortController());
       const timeoutMs = isAccepted ? Infinity : Math.max(0, Math.ceil(deadline - clock.now()));
       // The effect of the request ends with its connection, so a repetition does no harm.
-      this.#calls.add({ ...rpc, request: Encoded, isIdempotent: true }, body, { timeoutMs, signal }).then(
+      this.#calls.add({ ...rpc, request: Raw, isIdempotent: true }, body, { timeoutMs, signal }).then(
         () => {
           isAccepted = true;
           accepted.resolve();
