@@ -184,15 +184,14 @@ export class Connection implements ClientChannel, Multicaster {
     return this.port?.hasBulk === true;
   }
 
-  /** Its only request waits for the ring. */
-  get waitsForRingAlone(): boolean {
-    return this.held >= 0 && this.unread === 0;
+  /** The request that was read last waits for room in the ring's queue. */
+  get waitsForRing(): boolean {
+    return this.held >= 0;
   }
 
-  /** Requests that wait in shared memory. Those behind one that waits for the ring count as any number: a few long ones fill that memory. */
+  /** Requests that wait in shared memory. */
   get unread(): number {
-    const unread = this.carrier?.unread ?? 0;
-    return this.held >= 0 && unread > 0 ? Infinity : unread;
+    return this.carrier?.unread ?? 0;
   }
 
   /** Requests wait for the ring, and the client library may have reported them as sent. */

@@ -15,30 +15,45 @@ export const MAX_UNPRODUCTIVE_PAUSES = 8;
 /** Wake-ups between trial pauses: few enough to leave the 99th percentile of latency alone. */
 const TRIAL_INTERVAL = 256;
 
+export interface Sender {
+  /** Its requests in shared memory. */
+  readonly unread: number;
+  /** An earlier request waits for room in the ring's queue. */
+  readonly waitsForRing: boolean;
+}
+
 /**
  * A real-time daemon preempts a client for each request, and spends a token rotation on that one request. When CPUs are scarce, the
  * client then hardly runs. So while a client floods, the daemon pauses briefly before reading, to let requests accumulate.
+ * It never pauses while a client waits for the ring, because that would only delay the token that makes room.
  */
 export class FloodPauses {
   private pausesLeft = 0;
   private toSkip = TRIAL_INTERVAL;
 
-  /** `waiting` returns the largest number of unread requests of any client. */
-  constructor(
-    private readonly cpus: Cpus,
-    private readonly waiting: () => number,
-  ) {}
+  constructor(private readonly cpus: Cpus) {}
 
   /** Call before reading requests. */
-  pauseIfWorthIt(): void {
-    const before = this.waiting();
-    if (before >= FLOOD_BACKLOG) this.pausesLeft = MAX_UNPRODUCTIVE_PAUSES;
-    if (before >= ENOUGH_REQUESTS) return;
+  pauseIfWorthIt(senders: Iterable<Sender>): void {
+    let isRingFull = false;
+    for (const { unread, waitsForRing } of senders) {
+      // A few long requests fill the shared memory, so any backlog behind a full ring is a flood.
+      if (unread >= (waitsForRing ? 1 : FLOOD_BACKLOG)) this.pausesLeft = MAX_UNPRODUCTIVE_PAUSES;
+      isRingFull ||= waitsForRing;
+    }
+    const before = mostUnread(senders);
+    if (isRingFull || before >= ENOUGH_REQUESTS) return;
     if (this.pausesLeft === 0 && this.toSkip-- > 0) return;
     const isBusy = this.cpus.areAllBusy();
     if (isBusy) this.cpus.yieldFor(this.pausesLeft > 0 ? PAUSE_MS : TRIAL_MS);
-    const isFlood = isBusy && this.waiting() - before >= FLOOD_REQUESTS;
+    const isFlood = isBusy && mostUnread(senders) - before >= FLOOD_REQUESTS;
     this.pausesLeft = isFlood ? MAX_UNPRODUCTIVE_PAUSES : Math.max(0, this.pausesLeft - 1);
     this.toSkip = TRIAL_INTERVAL;
   }
+}
+
+function mostUnread(senders: Iterable<Sender>): number {
+  let most = 0;
+  for (const { unread } of senders) most = Math.max(most, unread);
+  return most;
 }

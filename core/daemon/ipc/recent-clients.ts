@@ -19,15 +19,12 @@ export class RecentClients {
     private readonly serveOne: (connection: Connection) => void,
     cpus?: Cpus,
   ) {
-    this.pauses = cpus && new FloodPauses(cpus, () => this.maxUnread);
+    this.pauses = cpus && new FloodPauses(cpus);
   }
 
   /** Call before serving: lets the requests of a flooding client accumulate. */
   pauseForFlood(): void {
-    if (this.senders.size === 0) return;
-    // Such a request is no sign of a flood. But the ring is full, and a pause would only delay the token that makes room.
-    for (const sender of this.senders) if (sender.waitsForRingAlone) return;
-    this.pauses?.pauseIfWorthIt();
+    if (this.senders.size > 0) this.pauses?.pauseIfWorthIt(this.senders);
   }
 
   /** Marks a client as active. */
@@ -54,11 +51,5 @@ export class RecentClients {
       else this.forget(connection);
     }
     return served;
-  }
-
-  private get maxUnread(): number {
-    let max = 0;
-    for (const connection of this.senders) max = Math.max(max, connection.unread);
-    return max;
   }
 }

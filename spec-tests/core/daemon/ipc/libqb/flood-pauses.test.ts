@@ -9,23 +9,23 @@ class Machine {
   /** The length of the last pause. */
   pauseMs = 0;
   private paused = 0;
-  private waiting = 0;
+  readonly sender = { unread: 0, waitsForRing: false };
   private readonly pauses: FloodPauses;
 
   constructor(public sends: number) {
     const yieldFor = (ms: number): void => {
       this.pauseMs = ms;
       this.paused++;
-      this.waiting += this.sends;
+      this.sender.unread += this.sends;
     };
-    this.pauses = new FloodPauses({ areAllBusy: () => this.isBusy, yieldFor }, () => this.waiting);
+    this.pauses = new FloodPauses({ areAllBusy: () => this.isBusy, yieldFor });
   }
 
   pausesIn(looks: number): number {
     this.paused = 0;
     for (let i = 0; i < looks; i++) {
-      this.waiting = this.unread;
-      this.pauses.pauseIfWorthIt();
+      this.sender.unread = this.unread;
+      this.pauses.pauseIfWorthIt([this.sender]);
     }
     return this.paused;
   }
@@ -37,6 +37,17 @@ describe('pauses of a daemon with real-time priority (core/totem/performance.md)
     expect(machine.pausesIn(1000)).to.be.above(700);
     machine.sends = 0;
     expect(machine.pausesIn(1000)).to.be.below(25);
+  });
+
+  it('stop while the ring is full, and go on afterwards only if requests have waited behind it', () => {
+    for (const unread of [0, 1]) {
+      const machine = new Machine(100);
+      machine.unread = unread;
+      machine.sender.waitsForRing = true;
+      expect(machine.pausesIn(1000)).to.equal(0);
+      machine.sender.waitsForRing = false;
+      expect(machine.pausesIn(10)).to.equal(10 * unread);
+    }
   });
 
   it('hardly ever delay a program that waits for its answers, and begin when it floods', () => {
