@@ -75,8 +75,10 @@ export class Timers {
   /** Deletes the timer and its pending expiration. */
   remove(timer: RunningTimer): void {
     timer.pending = undefined;
-    this.deadlines(timer).remove(timer);
-    this.arm();
+    const deadlines = this.deadlines(timer);
+    deadlines.remove(timer);
+    // An alarm that comes early only starts the next one.
+    if (deadlines.first === undefined) this.arm();
   }
 
   /** Skips the next expiration of a periodic timer. A pending expiration is counted but not dispatched. */
@@ -153,7 +155,7 @@ export class Timers {
     const deadlines = this.deadlines(timer);
     deadlines.remove(timer);
     deadlines.add(timer);
-    this.arm();
+    if (deadlines.first === timer) this.arm();
   }
 
   private deadlines({ attributes }: RunningTimer): Deadlines<RunningTimer> {

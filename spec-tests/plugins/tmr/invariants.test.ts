@@ -107,6 +107,26 @@ describe('TMR in simulated clusters', () => {
     expect(taken).to.deep.equal([10, 20, 30]);
   });
 
+  it('expires a timer on time after an earlier one was cancelled, and leaves no alarm', () => {
+    let [time, alarmAt, ring] = [0, Infinity, (): void => undefined];
+    const alarm = {
+      running: false,
+      start: (ms: number) => void (alarmAt = time + ms),
+      stop: () => void (alarmAt = Infinity),
+    };
+    const timers = new Timers(
+      { now: () => time, timer: (callback) => ((ring = callback), alarm) },
+      () => 0n,
+      (run) => run(),
+    );
+    const taken: number[] = [];
+    const [first, , last] = [10, 20, 30].map((ms) => timers.start(D(ms), () => taken.push(time)));
+    timers.remove(first!);
+    while (taken.length === 0 && (time = alarmAt) < Infinity) ring();
+    timers.remove(last!);
+    expect([taken, alarmAt]).to.deep.equal([[20], Infinity]);
+  });
+
   for (const seed of SEEDS) {
     it(`neither delays nor repeats an expiry, whatever happens to the cluster (seed ${seed})`, async () => {
       const quiet = await run(seed, false);
