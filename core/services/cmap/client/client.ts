@@ -234,8 +234,9 @@ export class CmapClient extends ServiceClient<CmapChange> {
       const answer = await this.tell(keyed(RequestId.GET, 288, key).u64(280, capacity).bytes);
       const error = answer.i32(16);
       if (error === CsErrorCode.ERR_NOT_EXIST) return undefined;
-      if (error === CsErrorCode.ERR_INVALID_PARAM && capacity > 0 && capacity < VALUE_LIMIT) {
-        capacity = 0;
+      // Only a value from the configuration can exceed the limit. A request without room gets its length.
+      if (error === CsErrorCode.ERR_INVALID_PARAM && capacity > 0 && capacity <= VALUE_LIMIT) {
+        capacity = capacity < VALUE_LIMIT ? VALUE_LIMIT : 0;
         continue;
       }
       this.check(answer, `get ${key}`);
