@@ -16,6 +16,7 @@ const STALLED_MS = CALL_TIMEOUT_MS + 5000;
 export class GatewayPort {
   grants: Grants = { tokens: [] };
   private readonly waiting = new Map<number, (outcome: CallOutcome) => void>();
+  private readonly unsent: CallMessage[] = [];
   private lastId = 0;
 
   constructor(private readonly port: MessagePort) {
@@ -39,7 +40,12 @@ export class GatewayPort {
       const timer = setTimeout(settle, STALLED_MS, { code, message });
       this.waiting.set(id, settle);
       // An encoder's output may be a view of a larger buffer, which the message would carry whole.
-      this.port.postMessage({ ...call, id, body: new Uint8Array(call.body) } satisfies CallMessage);
+      if (this.unsent.push({ ...call, id, body: new Uint8Array(call.body) }) === 1) setImmediate(() => this.flush());
     });
+  }
+
+  /** The daemon has the higher priority, so it would otherwise commit each change alone before this thread reads the next request. */
+  private flush(): void {
+    for (const call of this.unsent.splice(0)) this.port.postMessage(call, [call.body.buffer as ArrayBuffer]);
   }
 }

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import { MessageChannel } from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import type { HttpConfig } from '../../../../../../core/daemon/config/model.js';
@@ -10,6 +10,7 @@ import type { CallMessage } from '../../../../../../core/features/coordination/d
 import openApi from '../../../../../../core/features/coordination/daemon/http/thread/api.js';
 import { MAX_BODY_BYTES } from '../../../../../../core/features/coordination/daemon/http/thread/body.js';
 import { errorReply } from '../../../../../../core/features/coordination/daemon/http/thread/errors.js';
+import { GatewayPort } from '../../../../../../core/features/coordination/daemon/http/thread/gateway-port.js';
 import { parseRequest } from '../../../../../../core/features/coordination/daemon/http/thread/parse.js';
 import { Quota } from '../../../../../../core/features/coordination/daemon/http/thread/quota.js';
 import { Action } from '../../../../../../core/features/coordination/protocol/map.proto.js';
@@ -178,6 +179,19 @@ describe('the HTTP routes before the gateway', () => {
     };
     return { port, calls, put, answer, answerAll };
   }
+
+  it('pass the calls of a turn to the daemon only after that turn', async () => {
+    const { port1: gateway, port2 } = new MessageChannel();
+    cleanUps.push(() => gateway.close());
+    const port = new GatewayPort(port2);
+    const body = Uint8Array.of(7, 8);
+    const replies = [1, 2].map((operation) => port.call({ file: '', service: '', operation, kind: 'change', body }));
+    expect(receiveMessageOnPort(gateway)).to.equal(undefined);
+    gateway.on('message', (call: CallMessage) =>
+      gateway.postMessage({ id: call.id, reply: Uint8Array.of(call.operation, ...call.body) }),
+    );
+    expect((await Promise.all(replies)).join(' ')).to.equal('1,7,8 2,7,8');
+  });
 
   it('are off without a token file', async () => {
     expect(await (await serve([])).put()).to.equal(404);
