@@ -1,98 +1,110 @@
 /*
  * Keeps long messages from causing full garbage collections. V8 counts the bytes of all ArrayBuffers towards the next full collection,
  * but begins a minor one only for 64 MiB of them. A minor collection frees the same short-lived buffers in a fraction of the time.
+ *
+ * A thread's room is the growth at which V8 begins a full collection. The invariant: the thread makes a minor collection whenever its
+ * buffers have grown by a third of that.
  */
 import { PerformanceObserver, constants } from 'node:perf_hooks';
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
 import { uninitialized } from '../base/bytes.js';
 import { optionalNative } from './native.js';
 
 const MIB = 1024 * 1024;
-/** V8 leaves at least 8 MiB between two full collections, and frees a minor collection's buffers only during the next interval. */
-const MIN_GROWTH_BYTES = 3 * MIB;
-const MAX_GROWTH_BYTES = 16 * MIB;
-/** A snapshot keeps up to 32 MiB of the map's history alive. Beyond this growth, V8 collects whatever the room is. */
-const BUFFER_ROOM_BYTES = 64 * MIB;
+/** V8 leaves at least 8 MiB of room. */
+const MIN_INTERVAL_BYTES = 3 * MIB;
+/** Beyond this growth of buffers, V8 collects whatever the room is. A snapshot keeps up to 32 MiB of the map's history alive. */
+const MAX_BUFFER_BYTES = 64 * MIB;
+const MAX_INTERVAL_BYTES = MAX_BUFFER_BYTES / 4;
+/** The most that V8 would choose itself. The flag holds for all threads, whose heaps may be larger. */
+const MAX_GROWTH_PERCENT = 300;
 const WIDE_ROOM_MS = 10_000;
-/** A daemon's thread looks at its heap after buffers of this size. */
-const WATCH_BYTES = MIB;
-/** A program does so after messages of this size, which have several copies. */
-const CHECK_BYTES = MIB / 4;
+/** A thread looks at its heap after messages or buffers of this size. */
+const CHECK_BYTES = MIB;
 /** A collection that is forced on a larger heap could take long, so such a program is left to V8. */
 const MAX_PROGRAM_HEAP_BYTES = 64 * MIB;
+/** See `setV8Flags`. */
+const DAEMON_GROWTH_PERCENT = 100;
 
 type Collect = (options: { type: 'minor' }) => void;
 
 let collect: Collect | undefined;
+let isDaemon = false;
 let isMarking = false;
-/** By how many times its size the heap may grow between two full collections. */
-let heapGrowth = 1;
+let growthPercent: number | undefined;
 let narrowing: NodeJS.Timeout | undefined;
+/** By how much the buffers may grow between two minor collections. */
+let intervalBytes = MIN_INTERVAL_BYTES;
 let uncheckedBytes = 0;
 let leastBytes = Infinity;
 
 /** For a thread of the daemon, whatever code allocates the buffers. */
 export function collectBuffersEarly(): void {
   const native = optionalNative();
-  // A buffer that survives two minor collections needs a full one, so they are as rare as the room allows. See `setV8Flags`.
-  const growthOf = (heapBytes: number): number => Math.min(Math.max(heapBytes / 3, MIN_GROWTH_BYTES), MAX_GROWTH_BYTES);
-  const collected = isMainThread ? widenRoom : undefined;
-  if (native !== undefined) new native.BufferWatch(WATCH_BYTES, () => collectIfGrown(growthOf, collected));
-}
-
-/**
- * `setV8Flags` lets the heap double between two full collections. While long messages flow, buffers get their own room on top of that.
- * The flag holds for all threads, whose heaps may be larger, so it returns to its value soon afterwards.
- */
-function widenRoom(heapBytes: number): void {
-  setHeapGrowth(1 + Math.round(BUFFER_ROOM_BYTES / heapBytes));
-  (narrowing ??= setTimeout(setHeapGrowth, WIDE_ROOM_MS, 1).unref()).refresh();
-}
-
-function setHeapGrowth(share: number): void {
-  if (share !== heapGrowth) setFlagsFromString(`--heap-growing-percent=${100 * share}`);
-  heapGrowth = share;
+  isDaemon = true;
+  if (native !== undefined) new native.BufferWatch(CHECK_BYTES, () => collectIfGrown(0));
 }
 
 /** For a client library, which has sent or received so many bytes. It leaves a program alone while only the program allocates. */
 export function collectBuffersAfter(bytes: number): void {
-  if ((uncheckedBytes += bytes) < CHECK_BYTES) return;
+  // A message may have several copies.
+  if ((uncheckedBytes += bytes) < CHECK_BYTES / 4) return;
   uncheckedBytes = 0;
-  collectIfGrown((heapBytes) => (heapBytes > MAX_PROGRAM_HEAP_BYTES ? Infinity : MIN_GROWTH_BYTES));
+  collectIfGrown(0);
 }
 
 /**
- * The memory for a result that a client library is about to fill. A program often keeps a result during its next call, so a
- * collection that followed each long one would promote them all. It precedes them instead.
+ * The memory for a result that a client library is about to fill. A program often keeps a result during its next call, and a buffer
+ * that survives two minor collections needs a full one. So the collection precedes the allocation.
  */
 export function resultBuffer(length: number): Uint8Array<ArrayBuffer> {
-  if (length >= MIN_GROWTH_BYTES / 2)
-    collectIfGrown((heapBytes) => (heapBytes > MAX_PROGRAM_HEAP_BYTES ? Infinity : 0));
+  if (length >= CHECK_BYTES) collectIfGrown(length);
   return uninitialized(length);
 }
 
-function collectIfGrown(growthOf: (heapBytes: number) => number, collected?: (heapBytes: number) => void): void {
+function collectIfGrown(comingBytes: number): void {
   const { external_memory: bufferBytes, used_heap_size: heapBytes } = getHeapStatistics();
   leastBytes = Math.min(leastBytes, bufferBytes);
   // During the marking of a full collection, V8 would finish all of that in one pause instead.
-  if (bufferBytes - leastBytes < growthOf(heapBytes) || isMarking) return;
-  if (collect === undefined && (collect = collector()) !== undefined) {
-    watchMarking();
+  if (bufferBytes + comingBytes - leastBytes < intervalBytes || isMarking) return;
+  if (heapBytes > MAX_PROGRAM_HEAP_BYTES && !isDaemon) return;
+  if (collect === undefined) {
+    if ((collect = collector()) === undefined) return;
+    watchCollections();
     // glibc keeps twice as much free memory as the largest block that it has freed. With less, the buffers after each collection would
     // fault their pages in again.
-    uninitialized(MIN_GROWTH_BYTES + MIB);
+    uninitialized(MAX_INTERVAL_BYTES);
   }
-  collect?.({ type: 'minor' });
+  collect({ type: 'minor' });
   leastBytes = Infinity;
-  if (collect !== undefined) collected?.(heapBytes);
+  // V8 may free the buffers of one interval only during the next, and new objects need room too.
+  intervalBytes = Math.min(Math.max(provideRoom() / 3, MIN_INTERVAL_BYTES), MAX_INTERVAL_BYTES);
 }
 
-function watchMarking(): void {
+/** Returns the room in bytes that the next full collection will leave. The main thread widens it while it has long messages. */
+function provideRoom(): number {
+  const heapBytes = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space')!.space_used_size;
+  if (!isMainThread) return isDaemon ? (heapBytes * DAEMON_GROWTH_PERCENT) / 100 : 0;
+  const percent = Math.min(100 * (1 + Math.round(MAX_BUFFER_BYTES / heapBytes)), MAX_GROWTH_PERCENT);
+  setGrowth(percent);
+  // With 0, V8 chooses the growth.
+  (narrowing ??= setTimeout(setGrowth, WIDE_ROOM_MS, isDaemon ? DAEMON_GROWTH_PERCENT : 0).unref()).refresh();
+  return (heapBytes * percent) / 100;
+}
+
+function setGrowth(percent: number): void {
+  if (percent !== growthPercent) setFlagsFromString(`--heap-growing-percent=${percent}`);
+  growthPercent = percent;
+}
+
+function watchCollections(): void {
   new PerformanceObserver((list) => {
-    const { detail } = list.getEntries().at(-1) as unknown as { detail: { kind: number } };
-    isMarking = detail.kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL;
+    const kinds = list.getEntries().map((entry) => (entry as unknown as { detail: { kind: number } }).detail.kind);
+    isMarking = kinds.at(-1) === constants.NODE_PERFORMANCE_GC_INCREMENTAL;
+    // A full collection sets the room anew. If that were less than the interval, only further full collections would follow.
+    if (kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) intervalBytes = MIN_INTERVAL_BYTES;
   }).observe({ type: 'gc' });
 }
 

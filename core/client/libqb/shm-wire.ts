@@ -133,6 +133,7 @@ export class ShmWire extends LibqbWire {
   private takeResponse(): void {
     const { responseReader: reader } = this;
     if (!this.select(reader, 'response')) return;
+    collectBuffersAfter(reader.length);
     const response = this.slab.copy(reader.bytes, reader.offset, reader.length);
     reader.reclaim();
     this.connection.responded(response);

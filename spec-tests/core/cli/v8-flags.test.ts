@@ -40,6 +40,20 @@ describe("V8's memory for a daemon's new objects", function () {
   });
 });
 
+describe("a program's long results", function () {
+  this.timeout(20_000);
+
+  for (const length of [70_000, 2_500_000, 8_000_000]) {
+    it(`cause no full collections at ${length} bytes`, () => {
+      const file = fileURLToPath(new URL('long-results.ts', import.meta.url));
+      const env = { ...process.env, NODE_OPTIONS: '' };
+      const output = execFileSync(process.execPath, [...programFile(file), String(length)], { encoding: 'utf8', env });
+      // V8 compacts the heap of a new process once, at a time of its choice.
+      expect(Number(output)).to.be.at.most(1);
+    });
+  }
+});
+
 describe("a client library's use of --expose-gc", function () {
   this.timeout(20_000);
 
