@@ -20,7 +20,7 @@ import {
 import { checkAttributes, type CreationAttributes } from './attributes.js';
 import { CkptCheckpoint } from './ckpt-checkpoint.js';
 import type { CkptSectionIteration } from './section-iteration.js';
-import type { OpenReply, OpenRequest } from './messages.proto.js';
+import type { OpenReply, OpenRequest, WholeReply } from './messages.proto.js';
 import {
   LONG_REQUEST_BYTES,
   OpenFlags,
@@ -184,22 +184,36 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
   async #requestInParts<Q, R>(operation: Operation<Q, R>, request: Q): Promise<R> {
     // The program may change its buffers as soon as the call has returned its promise.
     const body = joinedInSpare(operation.request.parts!(request));
-    const transfer = this.number();
-    const parts = Array.from({ length: Math.ceil(body.length / PART_BYTES) }, (_, at) => ({
+    // Members tell a read from a change by `WholeRequest.operation`.
+    const isChecked = operation.id !== Operations.read.id;
+    const { reply } = await this.#transfer(operation.id, body, isChecked).catch((thrown: SaError) => {
+      // A member that cannot check the length refuses the request in this way, and so all others do.
+      if (!isChecked || thrown.spec !== 'SA_AIS_ERR_INVALID_PARAM') throw thrown;
+      return this.#transfer(operation.id, body, false);
+    });
+    spare = new WeakRef(body.buffer);
+    return operation.reply.decode(reply);
+  }
+
+  /** If the members check the body's length, the request that executes it need not wait for the replies to its parts. */
+  async #transfer(operation: number, body: Uint8Array, isChecked: boolean): Promise<WholeReply> {
+    const [transfer, size] = [this.number(), body.length];
+    const parts = Array.from({ length: Math.ceil(size / PART_BYTES) }, (_, at) => ({
       transfer,
       data: body.subarray(at * PART_BYTES, (at + 1) * PART_BYTES),
-      size: body.length,
+      size,
     }));
+    // No long request has this operation, so the service discards the parts that it has.
+    const discard = { transfer, operation: Operations.whole.id };
+    const whole = isChecked ? { ...discard, checked: { operation, size } } : { transfer, operation };
     try {
-      await this.callEach(Operations.part, parts, PARTS_IN_FLIGHT);
+      const { answered } = await this.sendEach(Operations.part, parts, PARTS_IN_FLIGHT);
+      if (!isChecked) await answered;
+      return (await Promise.all([answered, this.call(Operations.whole, whole)]))[1];
     } catch (thrown) {
-      // No long request has this operation, so the service discards the parts that it has.
-      await this.insist(Operations.whole, { transfer, operation: Operations.whole.id });
+      await this.insist(Operations.whole, discard);
       throw thrown;
     }
-    spare = new WeakRef(body.buffer);
-    const { reply } = await this.call(Operations.whole, { transfer, operation: operation.id });
-    return operation.reply.decode(reply);
   }
 
   /** @internal */

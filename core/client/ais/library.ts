@@ -312,8 +312,15 @@ export abstract class AisHandle<C extends object> {
     }
   }
 
-  /** @internal Sends the requests in order, while fewer than `window` have no reply. Rejects like `call`, with the first error. */
-  protected async callEach<Q>(operation: Operation<Q, unknown>, requests: Iterable<Q>, window: number): Promise<void> {
+  /**
+   * @internal Sends the requests in order, while fewer than `window` have no reply, and resolves when the last is sent. This and
+   * `answered` reject like `call`, with the first error.
+   */
+  protected async sendEach<Q>(
+    operation: Operation<Q, unknown>,
+    requests: Iterable<Q>,
+    window: number,
+  ): Promise<{ answered: Promise<void> }> {
     const outcomes: Promise<SaError | undefined>[] = [];
     const awaitOldest = async (): Promise<void> => {
       const error = await outcomes.shift();
@@ -325,7 +332,10 @@ export abstract class AisHandle<C extends object> {
       while (!this.#askIfRoom(operation, request, resolve)) await this.#within(Infinity, this.#connection.writable());
       outcomes.push(promise);
     }
-    while (outcomes.length > 0) await awaitOldest();
+    const awaitAll = async (): Promise<void> => {
+      while (outcomes.length > 0) await awaitOldest();
+    };
+    return { answered: awaitAll() };
   }
 
   /**

@@ -196,7 +196,8 @@ static SaAisErrorT call_and_wait(struct session *session, const struct operation
     return error;
 }
 
-SaAisErrorT session_call_each(struct session *session, const struct operation *operation, session_next *next, void *about) {
+SaAisErrorT session_call_each(struct session *session, const struct operation *operation, session_next *next,
+                              session_sent *after_sending, void *about) {
     struct waiting window[CALLS_IN_FLIGHT] = {0};
     size_t sent = 0, answered = 0;
     SaAisErrorT error = SA_AIS_OK;
@@ -207,6 +208,7 @@ SaAisErrorT session_call_each(struct session *session, const struct operation *o
         if (error == SA_AIS_OK) error = send_waiting(session, operation, request, &window[sent % CALLS_IN_FLIGHT], WIRE_NEVER);
         if (error == SA_AIS_OK) sent++;
     }
+    SaAisErrorT later = error == SA_AIS_OK && after_sending != NULL ? after_sending(about) : SA_AIS_OK;
     while (answered < sent) {
         struct waiting *oldest = &window[answered++ % CALLS_IN_FLIGHT];
         if (error == SA_AIS_OK) error = await_reply(session, oldest, WIRE_NEVER);
@@ -214,7 +216,7 @@ SaAisErrorT session_call_each(struct session *session, const struct operation *o
     }
     session->sync_calls--;
     if (error == SA_AIS_ERR_LIBRARY) session->is_loss_known = true;
-    return error;
+    return error == SA_AIS_OK ? later : error;
 }
 
 SaAisErrorT session_call(struct session *session, const struct operation *operation, const void *request,

@@ -219,8 +219,14 @@ SaAisErrorT session_call(struct session *session, const struct operation *operat
 /* Returns the next request, which must stay valid until it is called again, or NULL after the last. */
 typedef const void *session_next(void *about);
 
-/* Like session_call without timeout and reply, for several requests. It sends them in order, and a few ahead of the replies. */
-SaAisErrorT session_call_each(struct session *session, const struct operation *operation, session_next *next, void *about);
+typedef SaAisErrorT session_sent(void *about);
+
+/*
+ * Like session_call without timeout and reply, for several requests. It sends them in order, and a few ahead of the replies.
+ * `after_sending` may be NULL. It runs when the last request is sent, and its error counts only if those requests succeed.
+ */
+SaAisErrorT session_call_each(struct session *session, const struct operation *operation, session_next *next,
+                              session_sent *after_sending, void *about);
 
 /* A session_call without timeout and reply, for an object or a session. library_call takes the lock itself. */
 SaAisErrorT object_call(void *object, const struct operation *operation, const void *request);

@@ -7,6 +7,7 @@ import { CkptLibrary } from '../../../plugins/ckpt/client.js';
 import { WriteReply, WriteRequest } from '../../../plugins/ckpt/messages.proto.js';
 import { LONG_REQUEST_BYTES, Operations, PART_BYTES } from '../../../plugins/ckpt/protocol.js';
 import { RecordLoader, stableRecordsOf } from '../../../plugins/ckpt/records.js';
+import { RULES } from '../../../plugins/ckpt/rules.js';
 import { Section } from '../../../plugins/ckpt/section.js';
 import { CheckpointSpace } from '../../../plugins/ckpt/space.js';
 import { A1, CkptCluster, READ, RWC, WRITE, bytes, text } from './cluster.js';
@@ -56,6 +57,50 @@ describe('CKPT calls that exceed one message', function () {
       expect(WriteReply.decode(reply!.reply).error).to.equal(SaErrorCode.OK);
       expect((await all.read(checkpoint, 's')) === `${transfer}`.repeat(SIZE), `announced ${size}`).to.equal(true);
     }
+  });
+
+  it('refuses a request that lacks a part, although the other parts are a valid one', async () => {
+    const { all, checkpoint, rogue } = await started();
+    const parts = ['b', 'c'].map((letter, offset) =>
+      WriteRequest.encode({ handle: 1, elements: [{ id: bytes('s'), offset, data: bytes(letter) }] }),
+    );
+    const checked = { operation: Operations.write.id, size: parts[0]!.length + parts[1]!.length };
+    const outcomes = [];
+    for (const sent of [parts.slice(0, 1), parts.slice(1), parts]) {
+      for (const data of sent) await rogue.ask(Operations.part, { transfer: 1, data, size: checked.size });
+      const error = await rogue.error(Operations.whole, { transfer: 1, operation: Operations.whole.id, checked });
+      outcomes.push([error, (await all.read(checkpoint, 's')).slice(0, 3)]);
+    }
+    const refused = [SaErrorCode.ERR_INVALID_PARAM, 'aaa'];
+    expect(outcomes).to.deep.equal([refused, refused, [SaErrorCode.OK, 'bca']]);
+  });
+
+  it('writes once, and leaves no parts, beside a member that cannot check the length', async () => {
+    const all = await CkptCluster.of([1, 2], { start: [1] });
+    const { checksLength } = RULES;
+    try {
+      Object.assign(RULES, { checksLength: checksLength - 1 });
+      all.ais.cluster.start(2);
+    } finally {
+      Object.assign(RULES, { checksLength });
+    }
+    await all.ais.quiet();
+    const checkpoint = await (await all.process(1)).open('C', LARGE);
+    const rogue = new Rogue(all, all.ais.cluster.node(1).connect('ckpt'));
+    await rogue.ask(Operations.open, { handle: 1, name: bytes('C'), flags: WRITE, track: false });
+    // A second creation would fail.
+    await all.create(checkpoint, 's', 'a'.repeat(SIZE));
+    await all.write(checkpoint, 's', 'b'.repeat(SIZE - 1));
+    const data = WriteRequest.encode({ handle: 1, elements: [{ id: bytes('s'), offset: 0, data: bytes('c') }] });
+    await rogue.ask(Operations.part, { transfer: 1, data, size: data.length });
+    const whole = { transfer: 1, operation: Operations.whole.id };
+    const checked = { operation: Operations.write.id, size: data.length };
+    expect(await rogue.error(Operations.whole, { ...whole, checked })).to.equal(SaErrorCode.ERR_INVALID_PARAM);
+    const again = { transfer: 1, operation: Operations.write.id };
+    expect(await rogue.error(Operations.whole, again)).to.equal(SaErrorCode.ERR_INVALID_PARAM);
+    expect((await all.read(await (await all.process(2)).open('C', null), 's')) === `${'b'.repeat(SIZE - 1)}a`).to.equal(
+      true,
+    );
   });
 
   it('keeps the parts of simultaneous writes apart, and lets the program reuse its buffer at once', async () => {

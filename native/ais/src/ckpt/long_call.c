@@ -12,6 +12,7 @@ struct whole {
     const struct operation *operation;
     session_arrived *arrived;
     void *about;
+    bool has_arrived;
 };
 
 bool is_long(size_t length) {
@@ -22,6 +23,7 @@ static SaAisErrorT whole_arrived(void *about, const void *message) {
     struct whole *whole = about;
     const struct ckpt_whole_reply *reply = message;
     const struct proto_type *type = whole->operation->reply;
+    whole->has_arrived = true;
     if (type == NULL || whole->arrived == NULL) return SA_AIS_OK;
     struct proto_memory memory = {0};
     void *inner = proto_alloc(&memory, type->size);
@@ -41,6 +43,8 @@ struct cutter {
     /* For a part that has several pieces of the encoding. */
     uint8_t *joined;
     struct ckpt_part_request part;
+    struct session *session;
+    struct whole *whole;
 };
 
 static const void *next_part(void *about) {
@@ -61,28 +65,44 @@ static const void *next_part(void *about) {
     return data->length > 0 ? &cutter->part : NULL;
 }
 
-static SaAisErrorT send_parts(struct session *session, uint32_t transfer, const struct proto_type *type, const void *request) {
-    struct cutter cutter = {.part = {.transfer = transfer}};
-    if (!proto_write(type, request, 0, &cutter.encoded)) return SA_AIS_ERR_NO_MEMORY;
-    cutter.part.size = cutter.encoded.length;
-    cutter.joined = malloc(PART_BYTES);
-    SaAisErrorT error = cutter.joined == NULL ? SA_AIS_ERR_NO_MEMORY : session_call_each(session, &CKPT_PART, next_part, &cutter);
-    free(cutter.joined);
-    proto_parts_free(&cutter.encoded);
+static SaAisErrorT execute(struct cutter *cutter, const struct ckpt_whole_request *request) {
+    return session_call(cutter->session, &CKPT_WHOLE, request, SA_TIME_END, whole_arrived, cutter->whole);
+}
+
+static SaAisErrorT execute_checked(void *about) {
+    struct cutter *cutter = about;
+    struct ckpt_checked_request checked = {cutter->whole->operation->id, cutter->part.size};
+    return execute(cutter, &(struct ckpt_whole_request){cutter->part.transfer, CKPT_WHOLE.id, &checked});
+}
+
+/* If the members check the request's length, the call that executes it need not wait for the replies to its parts. */
+static SaAisErrorT transfer(struct cutter *cutter, bool is_checked) {
+    struct session *session = cutter->session;
+    uint32_t number = cutter->part.transfer = session_number(session);
+    cutter->at = cutter->offset = 0;
+    SaAisErrorT error = session_call_each(session, &CKPT_PART, next_part, is_checked ? execute_checked : NULL, cutter);
+    if (error == SA_AIS_OK && !is_checked)
+        error = execute(cutter, &(struct ckpt_whole_request){.transfer = number, .operation = cutter->whole->operation->id});
+    /* No long request has this operation, so the service discards the parts that it has. */
+    if (error != SA_AIS_OK && !cutter->whole->has_arrived)
+        session_call_background(session, &CKPT_WHOLE, &(struct ckpt_whole_request){.transfer = number, .operation = CKPT_WHOLE.id});
     return error;
 }
 
 SaAisErrorT long_call(struct session *session, const struct operation *operation, const void *request, size_t length,
                       session_arrived *arrived, void *about) {
     if (!is_long(length)) return session_call(session, operation, request, SA_TIME_END, arrived, about);
-    uint32_t transfer = session_number(session);
-    SaAisErrorT error = send_parts(session, transfer, operation->request, request);
-    if (error != SA_AIS_OK) {
-        /* No long request has this operation, so the service discards the parts that it has. */
-        session_call_background(session, &CKPT_WHOLE, &(struct ckpt_whole_request){transfer, CKPT_WHOLE.id});
-        return error;
-    }
-    struct ckpt_whole_request all = {transfer, operation->id};
-    struct whole whole = {operation, arrived, about};
-    return session_call(session, &CKPT_WHOLE, &all, SA_TIME_END, whole_arrived, &whole);
+    struct whole whole = {.operation = operation, .arrived = arrived, .about = about};
+    struct cutter cutter = {.session = session, .whole = &whole};
+    if (!proto_write(operation->request, request, 0, &cutter.encoded)) return SA_AIS_ERR_NO_MEMORY;
+    cutter.part.size = cutter.encoded.length;
+    cutter.joined = malloc(PART_BYTES);
+    /* Members tell a read from a change by the `operation` of ckpt_whole_request. */
+    bool is_checked = operation->id != CKPT_READ.id;
+    SaAisErrorT error = cutter.joined == NULL ? SA_AIS_ERR_NO_MEMORY : transfer(&cutter, is_checked);
+    /* A member that cannot check the length refuses the request in this way, and so all others do. */
+    if (is_checked && error == SA_AIS_ERR_INVALID_PARAM && !whole.has_arrived) error = transfer(&cutter, false);
+    free(cutter.joined);
+    proto_parts_free(&cutter.encoded);
+    return error;
 }
