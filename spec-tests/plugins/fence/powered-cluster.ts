@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import type { OverviewReply } from '../../../core/client/protocol/control.proto.js';
 import { openFence } from '../../../plugins/fence/client.js';
 import { openResourceManager } from '../../../plugins/rgmanager/client.js';
 import { TestCluster, type TestDaemon } from '../../core/cli/processes.js';
@@ -101,6 +102,12 @@ export class PoweredCluster {
         return (await manager.status()).nodes[node - 1]?.state === 'ready';
       };
       await eventually(`n${node} to report ${states}`, agrees, WAIT_MS);
+      // A node that has returned cannot take over until its disk has the other nodes' changes.
+      const hasCaughtUp = async (): Promise<boolean> => {
+        const { durable } = JSON.parse(await this.command(node, 'status', '--json')) as OverviewReply;
+        return durable!.services.every(({ state }) => state === 'serving');
+      };
+      await eventually(`the durable services of n${node}`, hasCaughtUp, WAIT_MS);
     }
   }
 
