@@ -3,6 +3,7 @@ import { interfaceEntries } from '../../platform/interfaces.js';
 import type { ConfigText } from './config-text.js';
 import type { DirectivePath } from '../../base/directives/index.js';
 import type { Origin, Report } from './errors.js';
+import type { ClusterConfig, NodeConfig } from './model.js';
 import type { ConfigStore } from './store.js';
 
 /** A pushed file travels as one ring message. */
@@ -85,4 +86,9 @@ export function checkManaged(store: ConfigStore, file: Origin, report: Report): 
   if ((store.bigint('totem.config_version') ?? 0n) > 2 * MAX_MANAGED_VERSION - 1) {
     report.problem('totem', at, `needs a totem.config_version of at most ${MAX_MANAGED_VERSION}; lower it`);
   }
+}
+
+/** Whether the node's join is unfinished. Such a node may have no vote yet. */
+export function isJoining({ entries }: ClusterConfig, { position }: NodeConfig): boolean {
+  return entries.some(({ path, value }) => path === `nodelist.node.${position}.state` && value === 'joining');
 }

@@ -1,5 +1,6 @@
 import { CLUSTER_DOCUMENT_KEY, FENCING_DOCUMENT_KEY } from '../../../base/cluster-document.js';
 import { pairCaveat } from '../../../base/pair-caveat.js';
+import { isJoining } from '../managed.js';
 import type { ClusterConfig } from '../model.js';
 import { discoversNodes } from '../nodes.js';
 import { votingIn } from './quorum-faults.js';
@@ -13,6 +14,7 @@ export function pairNotice(config: ClusterConfig): string | undefined {
   const votes = voting?.votes ?? new Map(config.nodes.map(({ nodeId }) => [nodeId, 1]));
   const voters = [...votes.keys()].filter((nodeId) => votes.get(nodeId)! > 0);
   if (voters.length !== 2 || voting?.device !== undefined) return undefined;
+  if (config.nodes.some((node) => !voters.includes(node.nodeId) && isJoining(config, node))) return undefined;
   if (voting === undefined || voting.twoNode) return hasFenceMethods(config) ? undefined : pairCaveat(voters);
   const [first, second] = voters.map((nodeId) => votes.get(nodeId)!);
   if (first !== second || voting.tieBreaker !== undefined || voting.expectedVotes < first! + second!) return undefined;

@@ -9,7 +9,7 @@ import { DEFAULT_CONFIG_FILE } from '../../../daemon/config/default-file.js';
 import { decodeConfig } from '../../../platform/text/decode.js';
 import { thisHost } from '../../../daemon/config/host.js';
 import { loadConfig } from '../../../daemon/config/load.js';
-import { dropUnusableListeners, isPlainName, useHostSettings } from '../../../daemon/config/managed.js';
+import { dropUnusableListeners, isJoining, isPlainName, useHostSettings } from '../../../daemon/config/managed.js';
 import type { ClusterConfig } from '../../../daemon/config/model.js';
 import { defaultDirectories } from '../../../daemon/config/system.js';
 import { Source, isWarning, textsOf, type Fault } from '../../../daemon/config/validation/faults.js';
@@ -254,8 +254,7 @@ export class LocalNode {
   /** The configuration, if the file is that of a join that was killed before the node got on the ring. */
   private async leftOverConfig(): Promise<ClusterConfig | undefined> {
     const { config } = await loadConfig(this.file, thisHost()).catch(() => ({ config: undefined }));
-    const state = config?.entries.find(({ path }) => path === `nodelist.node.${config.localNode.position}.state`);
-    if (state?.value !== 'joining') return undefined;
+    if (config === undefined || !isJoining(config, config.localNode)) return undefined;
     const status = await askDaemon(this.daemon, (control) => control.status());
     return (status?.members.length ?? 0) <= 1 ? config : undefined;
   }

@@ -17,6 +17,18 @@ describe('the check of a file with two nodes', () => {
     expect(await noticeOf(fileOf(2, votequorum()))).to.match(/^each of the two nodes waits/);
   });
 
+  it('says nothing while a third node joins, which has no vote yet', async () => {
+    const withLast = (nodes: number, ...lines: string[]): string =>
+      fileOf(nodes, votequorum()).replace(`nodeid: ${nodes}`, ['$&', ...lines].join('\n'));
+    expect(await noticeOf(withLast(3, 'quorum_votes: 0', 'state: joining'))).to.equal(undefined);
+    for (const file of [
+      withLast(3, 'quorum_votes: 0'),
+      withLast(3, 'quorum_votes: 0', 'state: leaving'),
+      withLast(2, 'state: joining'),
+    ])
+      expect(await noticeOf(file)).to.match(/^each of the two nodes waits/);
+  });
+
   it('says nothing if something decides between the nodes', async () => {
     const device = votequorum('device {', 'model: net', 'votes: 1', 'net {', 'host: 192.0.2.9', '}', '}');
     for (const file of [fileOf(1), fileOf(3), fileOf(2, TWO_NODE, FENCE_SERVICE, POWER_SWITCH), fileOf(2, device)])
