@@ -25,6 +25,8 @@ const WIDE_ROOM_MS = 10_000;
 const CHECK_BYTES = MIB;
 /** A collection that is forced on a larger heap could take long, so such a program is left to V8. */
 const MAX_PROGRAM_HEAP_BYTES = 64 * MIB;
+/** V8 leaves at most half of the distance to the heap's limit as room, whatever the flag says. The limit includes the new space. */
+const MIN_WIDENED_LIMIT_BYTES = 256 * MIB;
 /** See `setV8Flags`. */
 const DAEMON_GROWTH_PERCENT = 100;
 
@@ -60,7 +62,8 @@ export function collectBuffersAfter(bytes: number): void {
  * that survives two minor collections needs a full one. So the collection precedes the allocation.
  */
 export function resultBuffer(length: number): Uint8Array<ArrayBuffer> {
-  if (length >= CHECK_BYTES) collectIfGrown(length);
+  // The least room has no reserve for the result that the program has kept.
+  if (length >= CHECK_BYTES) collectIfGrown(intervalBytes === MIN_INTERVAL_BYTES ? 2 * length : length);
   return uninitialized(length);
 }
 
@@ -87,11 +90,18 @@ function collectIfGrown(comingBytes: number): void {
 function provideRoom(): number {
   const heapBytes = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space')!.space_used_size;
   if (!isMainThread) return isDaemon ? (heapBytes * DAEMON_GROWTH_PERCENT) / 100 : 0;
+  if (!isDaemon && !mayWidenProgramRoom()) return 0;
   const percent = Math.min(100 * (1 + Math.round(MAX_BUFFER_BYTES / heapBytes)), MAX_GROWTH_PERCENT);
   setGrowth(percent);
   // With 0, V8 chooses the growth.
   (narrowing ??= setTimeout(setGrowth, WIDE_ROOM_MS, isDaemon ? DAEMON_GROWTH_PERCENT : 0).unref()).refresh();
   return (heapBytes * percent) / 100;
+}
+
+/** Node.js refuses the flag in NODE_OPTIONS. */
+function mayWidenProgramRoom(): boolean {
+  const hasOwnGrowth = process.execArgv.some((option) => /^--?heap[-_]growing[-_]percent\b/.test(option));
+  return !hasOwnGrowth && getHeapStatistics().heap_size_limit >= MIN_WIDENED_LIMIT_BYTES;
 }
 
 function setGrowth(percent: number): void {

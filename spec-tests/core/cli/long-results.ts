@@ -1,4 +1,7 @@
-/** Takes results of the given length as a program does, and prints its full collections after a warm-up. */
+/**
+ * Takes results of the given length as a program does, and prints its full collections after a warm-up. A second argument fills the
+ * heap to so many MiB.
+ */
 import { syncBuiltinESMExports } from 'node:module';
 import { constants, PerformanceObserver } from 'node:perf_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -12,6 +15,9 @@ v8.getHeapStatistics = () => ({ ...getHeapStatistics(), used_heap_size: 0 });
 syncBuiltinESMExports();
 /** About the heap of a small program that has loaded the libraries. */
 export const objects = Array.from({ length: 200_000 }, (_, id) => ({ id }));
+const heapBytes = Number(process.argv[3] ?? 0) * 2 ** 20;
+export const ballast: object[][] = [];
+while (getHeapStatistics().used_heap_size < heapBytes) ballast.push(Array.from({ length: 1000 }, (_, id) => ({ id })));
 let full = 0;
 new PerformanceObserver((list) => {
   for (const entry of list.getEntries())

@@ -43,15 +43,30 @@ describe("V8's memory for a daemon's new objects", function () {
 describe("a program's long results", function () {
   this.timeout(20_000);
 
+  const run = (name: string, options: string[], ...args: string[]): string => {
+    const file = fileURLToPath(new URL(name, import.meta.url));
+    const env = { ...process.env, NODE_OPTIONS: '' };
+    return execFileSync(process.execPath, [...options, ...programFile(file), ...args], {
+      encoding: 'utf8',
+      env,
+    }).trim();
+  };
+
   for (const length of [70_000, 2_500_000, 8_000_000]) {
     it(`cause no full collections at ${length} bytes`, () => {
-      const file = fileURLToPath(new URL('long-results.ts', import.meta.url));
-      const env = { ...process.env, NODE_OPTIONS: '' };
-      const output = execFileSync(process.execPath, [...programFile(file), String(length)], { encoding: 'utf8', env });
       // V8 compacts the heap of a new process once, at a time of its choice.
-      expect(Number(output)).to.be.at.most(1);
+      expect(Number(run('long-results.ts', [], String(length)))).to.be.at.most(1);
     });
   }
+
+  it('cause hardly any full collections near the limit of a small heap', () => {
+    expect(Number(run('long-results.ts', ['--max-old-space-size=64'], '2000000', '35'))).to.be.at.most(3);
+  });
+
+  it("leave the program's own --heap-growing-percent alone", () => {
+    const options = [[], ['--heap-growing-percent=20'], ['--heap_growing_percent=20']];
+    expect(options.map((one) => run('growth-flag.ts', one))).to.deep.equal(['changed', 'kept', 'kept']);
+  });
 });
 
 describe("a client library's use of --expose-gc", function () {
