@@ -205,7 +205,10 @@ class PriorityGuard {
     if (!ring.Read(main_) || !IsV8Runnable()) return;
     const bool hadLoans = !loans_.empty();
     for (const pid_t thread : v8Threads_) Lend(thread, Below(ring));
-    std::this_thread::sleep_for(std::chrono::nanoseconds(pause));
+    const int64_t cpuBefore = V8CpuTime(), latest = MonotonicNs() + kMaxPause;
+    // Daemons that share a CPU would otherwise spin in each other's pauses, so that none of their threads runs.
+    do std::this_thread::sleep_for(std::chrono::nanoseconds(pause));
+    while (V8CpuTime() == cpuBefore && MonotonicNs() + pause <= latest && IsV8Runnable());
     // The next loan begins with another thread, because the first may be compiling.
     std::rotate(v8Threads_.begin(), v8Threads_.begin() + 1, v8Threads_.end());
     if (!hadLoans) EndLoans([](const Loan&) { return true; });
@@ -251,9 +254,14 @@ class PriorityGuard {
     return isAtWork || needsV8 || now < alertUntil_ || spareCpu_.isWaiting();
   }
 
-  void SampleV8(int64_t now) {
+  int64_t V8CpuTime() const {
     int64_t cpuTime = 0;
     for (const pid_t thread : v8Threads_) cpuTime += CpuTimeOf(thread);
+    return cpuTime;
+  }
+
+  void SampleV8(int64_t now) {
+    const int64_t cpuTime = V8CpuTime();
     if (cpuTime / kMillisecond != v8CpuTime_ / kMillisecond) alertUntil_ = now + kAlertTime;
     debt_ = std::clamp(debt_ - (cpuTime - v8CpuTime_), -kMaxDebt, kMaxDebt);
     if (debt_ > kToleratedDebt && !IsV8Runnable()) debt_ = 0;

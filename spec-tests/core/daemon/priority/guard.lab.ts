@@ -42,6 +42,10 @@ describe("the priority of a daemon's threads, with the ring at SCHED_RR 10", fun
     expect(await run('spinning', {}, ON_ONE_CPU)).to.be.below(200);
   });
 
+  it('lets V8 run while three event loops spin on the only CPU', async () => {
+    expect(await run('spinningTogether', {}, ON_ONE_CPU)).to.be.below(200);
+  });
+
   it('is lent to V8 during a flood on a busy host', async () => {
     expect(await run('flooded', {}, ON_ONE_CPU)).to.be.below(150);
   });

@@ -108,6 +108,21 @@ const scenarios = {
     const { user, system } = process.cpuUsage(before);
     return (user + system) / 1000;
   },
+  /** Two more daemons spin on the same CPU meanwhile. The kernel limits their time, as it does a rival's. */
+  async spinningTogether() {
+    const others = [1, 2].map(() => spawn('prlimit', ['--cpu=3', process.execPath, __filename, addon, 'spinner']));
+    const ended = others.map((other) => once(other, 'close'));
+    await Promise.all(others.map((other) => once(other.stdout, 'data')));
+    for (const other of others) other.stdin.end();
+    const cpuMs = await scenarios.spinning();
+    await Promise.all(ended);
+    return cpuMs;
+  },
+  async spinner() {
+    console.log();
+    await once(process.stdin.resume(), 'end');
+    return scenarios.spinning();
+  },
   /** The loop works in short turns with rests, while V8 has work and no CPU. Returns the turns until V8 is done. */
   async flooded() {
     const rival = await prepareRival();
