@@ -22,8 +22,8 @@ describe("V8's memory for a daemon's new objects", function () {
     return JSON.parse(execFileSync(process.execPath, node, { encoding: 'utf8', env })) as Sizes;
   };
 
-  it('grows to 4 MiB while a daemon starts, and stays so during and after the start of a thread', () => {
-    expect(sizes()).to.deep.equal({ started: 4 * MIB, duringThreadStart: 4 * MIB, afterThread: 4 * MIB });
+  it('grows to 8 MiB while a daemon starts, and stays so during and after the start of a thread', () => {
+    expect(sizes()).to.deep.equal({ started: 8 * MIB, duringThreadStart: 8 * MIB, afterThread: 8 * MIB });
   });
 
   it('stays below that where less is asked for', () => {
