@@ -49,7 +49,15 @@ async function* linesOf(row: Row, ring: LoopbackRing, options: Options): AsyncIt
   const sizes = sizesOf(row, options);
   let smaller: Point | undefined;
   for (const [place, bytes] of sizes.entries()) {
-    let point = await time(bytes, 1, 0.4, place === 0 && row.via !== 'command' ? 1.5 : 0.15);
+    const warmUp = place === 0 && row.via !== 'command' ? 0.7 : 0.15;
+    // These come first, because one caller alone takes many seconds to warm up the daemons' durable path.
+    const rates = [];
+    for (const callers of [8, 64]) {
+      const largest = row.via === 'command' ? 0 : sizes.findLast((one) => one * callers <= MAX_BYTES_IN_FLIGHT);
+      const isTimed = (place === 0 || bytes === largest) && !(options.brief && callers > 8);
+      rates.push(isTimed ? short((1e6 * callers) / (await time(bytes, callers, 0.4, warmUp)).mean) : '');
+    }
+    let point = await time(bytes, 1, 0.4, warmUp);
     let marks = marksOf(point, smaller);
     // The machine's speed changes within seconds, so only samples in turns can confirm a mark.
     if (marks.length > 0) {
@@ -62,14 +70,17 @@ async function* linesOf(row: Row, ring: LoopbackRing, options: Options): AsyncIt
       point = medianOf(own);
       marks = marksOf(point, other === undefined ? undefined : medianOf(others));
     }
-    const rates = [short(1e6 / point.mean)];
-    for (const callers of [8, 64]) {
-      const largest = row.via === 'command' ? 0 : sizes.findLast((one) => one * callers <= MAX_BYTES_IN_FLIGHT);
-      const isTimed = (place === 0 || bytes === largest) && !(options.brief && callers > 8);
-      rates.push(isTimed ? short((1e6 * callers) / (await time(bytes, callers, 0.4)).mean) : '');
-    }
     const size = bytes === 0 ? '' : bytes.toLocaleString('en');
-    yield [row.via, row.call, size, short(point.p50), short(point.p99), ...rates, marks.join(', ')];
+    yield [
+      row.via,
+      row.call,
+      size,
+      short(point.p50),
+      short(point.p99),
+      short(1e6 / point.mean),
+      ...rates,
+      marks.join(', '),
+    ];
     smaller = point;
   }
 }
