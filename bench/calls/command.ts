@@ -47,17 +47,11 @@ async function* linesOf(row: Row, ring: LoopbackRing, options: Options): AsyncIt
     ...(await row.time(ring, { bytes, callers, seconds: scale * seconds, warmUpSeconds: scale * warmUp })),
   });
   const sizes = sizesOf(row, options);
+  // One caller alone would take many seconds to warm up the daemons' durable path.
+  if (row.via !== 'command' && !options.brief) await time(sizes[0]!, 64, 0.1, 0.7);
   let smaller: Point | undefined;
   for (const [place, bytes] of sizes.entries()) {
-    const warmUp = place === 0 && row.via !== 'command' ? 0.7 : 0.15;
-    // These come first, because one caller alone takes many seconds to warm up the daemons' durable path.
-    const rates = [];
-    for (const callers of [8, 64]) {
-      const largest = row.via === 'command' ? 0 : sizes.findLast((one) => one * callers <= MAX_BYTES_IN_FLIGHT);
-      const isTimed = (place === 0 || bytes === largest) && !(options.brief && callers > 8);
-      rates.push(isTimed ? short((1e6 * callers) / (await time(bytes, callers, 0.4, warmUp)).mean) : '');
-    }
-    let point = await time(bytes, 1, 0.4, warmUp);
+    let point = await time(bytes, 1, 0.4, place === 0 && row.via !== 'command' ? 1 : 0.15);
     let marks = marksOf(point, smaller);
     // The machine's speed changes within seconds, so only samples in turns can confirm a mark.
     if (marks.length > 0) {
@@ -70,17 +64,14 @@ async function* linesOf(row: Row, ring: LoopbackRing, options: Options): AsyncIt
       point = medianOf(own);
       marks = marksOf(point, other === undefined ? undefined : medianOf(others));
     }
+    const rates = [short(1e6 / point.mean)];
+    for (const callers of [8, 64]) {
+      const largest = row.via === 'command' ? 0 : sizes.findLast((one) => one * callers <= MAX_BYTES_IN_FLIGHT);
+      const isTimed = (place === 0 || bytes === largest) && !(options.brief && callers > 8);
+      rates.push(isTimed ? short((1e6 * callers) / (await time(bytes, callers, 0.4)).mean) : '');
+    }
     const size = bytes === 0 ? '' : bytes.toLocaleString('en');
-    yield [
-      row.via,
-      row.call,
-      size,
-      short(point.p50),
-      short(point.p99),
-      short(1e6 / point.mean),
-      ...rates,
-      marks.join(', '),
-    ];
+    yield [row.via, row.call, size, short(point.p50), short(point.p99), ...rates, marks.join(', ')];
     smaller = point;
   }
 }
