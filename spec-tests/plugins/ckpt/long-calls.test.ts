@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { B_01_01, SA_TIME_END, SaErrorCode } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, SaError, SaErrorCode } from 'chorale/sdk';
 import { finishSteps } from 'chorale/sdk/engine';
 import { MAX_ID_BYTES } from '../../../plugins/ckpt/attributes.js';
 import type { ChangeBatch } from '../../../plugins/ckpt/changes.js';
@@ -101,6 +101,21 @@ describe('CKPT calls that exceed one message', function () {
     expect((await all.read(await (await all.process(2)).open('C', null), 's')) === `${'b'.repeat(SIZE - 1)}a`).to.equal(
       true,
     );
+  });
+
+  it('discards the parts of a write whose last message the node refuses', async () => {
+    const { all, checkpoint } = await started();
+    const engine = all.ais.cluster.node(2).host.service('ckpt')!.engine as unknown as {
+      state: CheckpointSpace;
+      allow?: ((client: unknown, operation: number) => void) | undefined;
+    };
+    engine.allow = (_client, operation) => {
+      if (operation !== Operations.whole.id) return;
+      engine.allow = undefined;
+      throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');
+    };
+    expect(await all.outcome(() => checkpoint.sectionOverwrite('s', 'b'.repeat(SIZE)))).to.equal('TRY_AGAIN');
+    expect([[...engine.state.transfers.values()], (await all.read(checkpoint, 's'))[0]]).to.deep.equal([[], 'a']);
   });
 
   it('keeps the parts of simultaneous writes apart, and lets the program reuse its buffer at once', async () => {
