@@ -152,6 +152,7 @@ export async function runUpgrades(seed: number): Promise<void> {
     await cluster.run(300);
     await change(second, () => cluster.deploy(random.pick(nodes), second));
     await run.serves(2);
+    await cluster.until(() => run.acknowledged.values().some((version) => version === 2), 'a call on version 2');
     await cluster.run(300);
     await change(first, () => cluster.rollback(random.pick(nodes), SERVICE.name));
     await run.serves(1);
