@@ -4,10 +4,11 @@ import { builtFrom, builtOnce } from '../../support/build-cache.js';
 const MIRROR = 'http://deb.debian.org/debian';
 /** debootstrap does not resolve virtual packages, so python3-cffi-backend is listed for pcs. */
 const PACKAGES_12 =
-  `adduser corosync crmsh csync2 dbus iproute2 iputils-ping needrestart nftables openssh-client openssh-server pacemaker
+  `adduser corosync crmsh csync2 dbus iproute2 iputils-ping libatomic1 needrestart nftables openssh-client openssh-server pacemaker
   pacemaker-cli-utils pcs procps psmisc python3-cffi-backend rsync sudo systemd systemd-sysv`.split(/\s+/);
 const PACKAGES_13 = ['adduser', 'corosync', 'libatomic1', 'pacemaker', 'systemd', 'systemd-sysv'];
-const DATABASE = 'dbus fence-agents iproute2 nginx postgresql procps resource-agents systemd-sysv telnet'.split(' ');
+const DATABASE =
+  'dbus fence-agents iproute2 libatomic1 nginx postgresql procps resource-agents systemd-sysv telnet'.split(' ');
 
 /** A Debian 12 with Pacemaker, pcs and crmsh, and without Node.js. */
 export const debian12 = (): string => rootOf('bookworm', PACKAGES_12, process.env['DEBIAN_12_ROOT']);
