@@ -188,7 +188,8 @@ describe('any text', () => {
         const physical = input.split('\n');
         const check = (section: Section): void => {
           for (const item of section.items) {
-            const written = physical[item.origin.line - 1]!;
+            // A key loses its zero-width characters.
+            const written = physical[item.origin.line - 1]!.replace(/\p{Cf}/gu, '');
             if (item.kind === 'section') check(item);
             else expect(written).to.contain(item.key);
           }
