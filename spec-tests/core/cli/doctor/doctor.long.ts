@@ -140,7 +140,7 @@ describe('chorale doctor on laboratory hosts', function () {
   }
 
   it('says what an ordinary user cannot check, and raises no false alarm', async () => {
-    create({ ...KNET, nodes: 2 }).start('chorale', 'chorale');
+    create(KNET).start('chorale', 'chorale', 'chorale');
     await lab.oneRing();
     chmodSync(lab.file('.'), 0o755);
     const asNobody = `setpriv --reuid=65534 --regid=65534 --clear-groups env -u CHORALE_RUN_DIR -u XDG_RUNTIME_DIR`;
