@@ -317,6 +317,8 @@ export class Client {
       stdio: ['pipe', 'pipe', 'pipe'],
     });
     const client = new Client(daemon, child);
+    // A client exits with its daemon, perhaps before it has read its commands. A wait for its answer then fails with its output.
+    child.stdin.on('error', (error) => client.output.add(Buffer.from(`${error.message}\n`)));
     child.stdout.on('data', (chunk: Buffer) => client.output.add(chunk));
     child.stderr.on('data', (chunk: Buffer) => client.output.add(chunk));
     daemon.lab.clients.push(client);

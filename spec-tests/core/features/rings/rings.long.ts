@@ -24,8 +24,6 @@ describe('4 rings of 4 daemons, one of them Corosync', function () {
   let chorale: Daemon[];
   let lossPercent = 0;
   let groups = 0;
-  /** Their clients may exit before `running` is false, and a command to one then fails with EPIPE. */
-  const killed: Daemon[] = [];
 
   before(async () => {
     const shared = { transport: 'udpu', token: TOKEN_MS } as const;
@@ -61,7 +59,7 @@ describe('4 rings of 4 daemons, one of them Corosync', function () {
   async function sendDuring(clients: readonly Client[], fault: () => Promise<unknown>): Promise<number> {
     let sent = 0;
     const sending = setInterval(() => {
-      for (const client of clients) if (!killed.includes(client.daemon)) client.send(1000);
+      for (const client of clients) client.send(1000);
       sent++;
     }, 200);
     try {
@@ -103,6 +101,7 @@ describe('4 rings of 4 daemons, one of them Corosync', function () {
   function scenarios(): void {
     it('have one digest, and lose no other member, while the active gateway of each ring is killed', async () => {
       const clients = await joined();
+      const killed: Daemon[] = [];
       const sent = await sendDuring(clients, async () => {
         for (const ring of RINGS) {
           const views = await connected(chorale.filter(({ running }) => running));
@@ -121,7 +120,7 @@ describe('4 rings of 4 daemons, one of them Corosync', function () {
         expect((await client.report()).errors).to.equal(0);
       }
       for (const client of clients) client.end();
-      for (const daemon of killed.splice(0)) daemon.start();
+      for (const daemon of killed) daemon.start();
     });
 
     it('have one digest on each side while a ring is cut off, and one again when it has returned', async () => {
