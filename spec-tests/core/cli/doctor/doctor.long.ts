@@ -66,6 +66,7 @@ describe('chorale doctor on laboratory hosts', function () {
   }
 
   const STOPPED = /^0 problem daemon: no daemon listens/;
+  const PAIR = /^0 warning configuration: each of the two nodes waits/;
 
   /** Starts a daemon whose file is changed by `edit`. */
   function startWith(host: number, kind: Kind, edit: (text: string) => string): Daemon {
@@ -173,8 +174,8 @@ describe('chorale doctor on laboratory hosts', function () {
     const environment = { NODE_OPTIONS: `--require ${lab.file('ahead.cjs')}` };
     Object.assign(lab.daemon(2, 'chorale'), { environment }).start();
     await lab.oneRing();
-    expectFaults(await doctor(1), /^2 warning clock: its clock is 2 h.* ahead of/);
-    expectFaults(await doctor(2), /^1 warning clock: its clock is 2 h.* behind/);
+    expectFaults(await doctor(1), PAIR, /^2 warning clock: its clock is 2 h.* ahead of/);
+    expectFaults(await doctor(2), PAIR, /^1 warning clock: its clock is 2 h.* behind/);
   });
 
   it('tells a stopped daemon from a host that is down', async () => {
@@ -294,11 +295,18 @@ describe('chorale doctor on laboratory hosts', function () {
     expectFaults(
       await doctor(1),
       STOPPED,
+      PAIR,
       closed,
       /^2 problem round-trip: .* takes 2\d\d ms, too long for leases of 400 ms.*host_timeout: \d+/,
     );
     lab.configure({ ...UDPU, nodes: 2, token: 300, system: SYSTEM });
-    expectFaults(await doctor(1), STOPPED, closed, /^2 problem round-trip: .* of its timeout of 300 ms.*"token: \d+"/);
+    expectFaults(
+      await doctor(1),
+      STOPPED,
+      PAIR,
+      closed,
+      /^2 problem round-trip: .* of its timeout of 300 ms.*"token: \d+"/,
+    );
   });
 
   it('finds names that resolve to a loopback address', async () => {
@@ -318,12 +326,15 @@ describe('chorale doctor on laboratory hosts', function () {
       await doctor(1, hosts('10.77.0.1 node1\n127.0.1.1 node2\n')),
       STOPPED,
       /^0 problem address: .*node 2 cannot be reached/,
+      PAIR,
     );
   });
 
   it('finds a full state directory here and on a peer, and a daemon that is stopped by a signal', async () => {
     const [, second, third] = create(KNET).start('chorale', 'chorale', 'chorale');
     await lab.oneRing();
+    // A node would prefer this directory if only it were on a disk.
+    second!.exec('mount', '-t', 'tmpfs', 'none', '/var/lib/corosync');
     second!.exec(
       'bash',
       '-c',
