@@ -118,9 +118,12 @@ describe('an expired lease', function () {
     cluster.lab.unblock([3]);
     await cluster.settled();
 
+    // Either survivor may notice the silence first, and the other one then only hears of it.
+    const gone = /Node 3 \(\S+\) is gone/;
+    const first = gone.test(cluster.daemon(1).output.since(0).join('\n')) ? 1 : 2;
     const expected = new Map([
       [3, /The lease of node 3 \(\S+\) has expired/],
-      [1, /Node \d \(\S+\) is gone/],
+      [first, gone],
     ]);
     for (const host of expected.keys()) await cluster.daemon(host).stop();
     for (const [host, message] of expected) {
