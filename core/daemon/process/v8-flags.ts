@@ -39,6 +39,9 @@ export function setV8Flags(): void {
   // V8 derives the room between two full collections from the rate of new objects, but fills it with the bytes of buffers too. A daemon
   // that keeps large values for a while would get the least room, 8 MiB.
   setFlagsFromString('--heap-growing-percent=100');
+  // A loop that Maglev has inlined no longer counts towards TurboFan, so a rarely called caller would keep it at a tenth of its
+  // speed. This is V8's own limit for small functions, which no loop over bytes fits.
+  setFlagsFromString('--max-maglev-inlined-bytecode-size=27');
   detachFirstBuffer();
 }
 

@@ -38,11 +38,9 @@ export function* digestInSteps<S>(
     return true;
   };
   for (last of encoded(records)) {
-    if (last.length <= LONG_RECORD_BYTES) digest.addRecord(last);
-    else {
-      digest.addHash(yield* hashInSteps(last, STEP_COST));
-      excessBytes += last.length - LONG_RECORD_BYTES;
-    }
+    if (last.length <= STEP_COST) digest.addRecord(last);
+    else digest.addHash(yield* hashInSteps(last, STEP_COST));
+    excessBytes += Math.max(0, last.length - LONG_RECORD_BYTES);
     if (endsStep(last.length)) yield;
   }
   for (const deadline of deadlines) {

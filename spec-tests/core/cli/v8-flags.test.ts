@@ -40,6 +40,16 @@ describe("V8's memory for a daemon's new objects", function () {
   });
 });
 
+describe("a daemon's loop over a long value", function () {
+  this.timeout(20_000);
+
+  it('is fully optimized, although its caller was compiled for short values', () => {
+    const file = fileURLToPath(new URL('long-loop.ts', import.meta.url));
+    const node = ['--allow-natives-syntax', '--no-concurrent-recompilation', ...programFile(file)];
+    expect(execFileSync(process.execPath, node, { encoding: 'utf8' }).trim()).to.equal('true');
+  });
+});
+
 describe("a program's long results", function () {
   this.timeout(20_000);
 

@@ -22,6 +22,13 @@ describe('the digest of a snapshot with one long record', () => {
     expect(digest.sum).to.equal(hashOf(record));
   });
 
+  it('takes short steps for the longest value of the map too', () => {
+    const value = record.subarray(0, BYTES / 8);
+    const { steps, digest } = digestOf([value]);
+    expect(steps).to.be.at.least(digestOf(parts.slice(0, parts.length / 8)).steps);
+    expect(digest.sum).to.equal(hashOf(value));
+  });
+
   it('is repeated less often than one of short records', () => {
     expect(digestOf([record]).intervalMs).to.be.above(5 * digestOf(parts).intervalMs);
   });

@@ -110,7 +110,8 @@ export function validatorsOf(service: ServiceDefinition, name: string, input: re
 export function hashOf(bytes: Uint8Array): number {
   let low = 0x811c9dc5;
   let high = bytes.length;
-  for (const byte of bytes) {
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at]!;
     low = Math.imul(low ^ byte, 0x01000193);
     high = Math.imul(high ^ (high >>> 15) ^ byte, 0x85ebca6b);
   }
