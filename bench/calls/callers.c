@@ -198,12 +198,11 @@ static void measure(const struct work *work, pthread_barrier_t *opened, double w
 
 static void print(const struct result *results, int processes) {
     double *times = malloc(processes * sizeof results->times), sum = 0;
-    long calls = 0, known = 0;
-    for (const struct result *one = results; one < results + processes; calls += one++->count)
+    long known = 0;
+    for (const struct result *one = results; one < results + processes; one++)
         for (long i = 0; i < one->count && i < SAMPLES; i++) sum += times[known++] = one->times[i];
     qsort(times, known, sizeof *times, ascending);
-    printf("{\"count\":%ld,\"mean\":%.1f,\"p50\":%.1f,\"p99\":%.1f}\n", calls, 1e6 * sum / known, 1e6 * times[known / 2],
-           1e6 * times[known * 99 / 100]);
+    printf("{\"mean\":%.1f,\"p50\":%.1f,\"p99\":%.1f}\n", 1e6 * sum / known, 1e6 * times[known / 2], 1e6 * times[known * 99 / 100]);
 }
 
 static void *shared(size_t bytes) { return mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0); }

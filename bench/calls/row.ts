@@ -14,7 +14,6 @@ export interface Load {
 
 /** Times are in microseconds. */
 export interface Timing {
-  readonly count: number;
   readonly mean: number;
   readonly p50: number;
   readonly p99: number;
@@ -47,7 +46,7 @@ export async function timeCallers(callers: readonly Call[], { warmUpSeconds, sec
   times.sort((a, b) => a - b);
   const { length: count } = times;
   const mean = times.reduce((sum, time) => sum + time) / count;
-  return { count, mean, p50: times[count >> 1]!, p99: times[Math.floor(0.99 * count)]! };
+  return { mean, p50: times[count >> 1]!, p99: times[Math.floor(0.99 * count)]! };
 }
 
 let names = 0;

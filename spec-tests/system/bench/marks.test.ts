@@ -2,12 +2,11 @@ import { expect } from 'chai';
 import { marksOf, medianOf } from '../../../bench/calls/marks.js';
 
 describe('the marks in the table of calls', () => {
-  const small = { bytes: 1000, count: 1000, mean: 100, p50: 100, p99: 500 };
+  const small = { bytes: 1000, mean: 100, p50: 100, p99: 500 };
 
-  it('show a p99 above five times the median, unless the calls are too few for one', () => {
+  it('show a p99 above five times the median', () => {
     expect(marksOf(small)).to.deep.equal([]);
     expect(marksOf({ ...small, p99: 680 })).to.deep.equal(['tail 6.8']);
-    expect(marksOf({ ...small, p99: 680, count: 99 })).to.deep.equal([]);
   });
 
   it('ignore a minority of slow runs', () => {
