@@ -15,7 +15,7 @@ import { CkptChanges } from './changes.js';
 import type { Ckpt } from './client.js';
 import { fillingOf, type Filling } from './filling.js';
 import type { ReadReply } from './messages.proto.js';
-import { CreationFlags, ELEMENT_BYTES, LONG_REQUEST_BYTES, OpenFlags, Operations, SectionsChosen } from './protocol.js';
+import { CreationFlags, ELEMENT_BYTES, OpenFlags, Operations, SectionsChosen } from './protocol.js';
 import { fromWire } from './records.js';
 import { CkptSectionIteration } from './section-iteration.js';
 import {
@@ -168,7 +168,7 @@ export class CkptCheckpoint {
     const elements = writeElements(ioVector);
     this.beginChange();
     const bytes = elements.reduce((sum, { id, data }) => sum + id.length + data.length + ELEMENT_BYTES, 0);
-    const isLong = bytes > LONG_REQUEST_BYTES;
+    const isLong = bytes > this.ckpt.longRequestBytes;
     const operation = isLong || this.writesAll ? Operations.write : Operations.writeActive;
     const { error, element, cause } = await this.ckpt.request(operation, { handle: this.number, elements }, bytes);
     if (error !== SaErrorCode.OK) throw new CkptVectorError(error, element, cause);
@@ -179,7 +179,7 @@ export class CkptCheckpoint {
     const id = sectionIdBytes(sectionId);
     const data = toBytes(content, 'the data of a section', SaError);
     this.beginChange();
-    const isLong = data.length > LONG_REQUEST_BYTES;
+    const isLong = data.length > this.ckpt.longRequestBytes;
     const operation = isLong || this.writesAll ? Operations.overwrite : Operations.overwriteActive;
     await this.ckpt.request(operation, { handle: this.number, id, data }, data.length);
   }

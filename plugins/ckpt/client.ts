@@ -22,6 +22,7 @@ import { CkptCheckpoint } from './ckpt-checkpoint.js';
 import type { CkptSectionIteration } from './section-iteration.js';
 import type { OpenReply, OpenRequest, WholeReply } from './messages.proto.js';
 import {
+  LONG_DATAGRAM_BYTES,
   LONG_REQUEST_BYTES,
   OpenFlags,
   Operations,
@@ -85,6 +86,8 @@ const OVERWRITING: ReadonlySet<number> = new Set(
 
 /** A handle of the Checkpoint library (SaCkptHandleT). Methods reject with an SaError. */
 export class Ckpt extends AisHandle<CkptCallbacks> {
+  /** @internal A longer request is sent in parts. */
+  readonly longRequestBytes: number;
   private lastNumber: number;
   readonly #iterations = new Set<number>();
   private readonly opened = new Map<number, CkptCheckpoint>();
@@ -93,6 +96,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
 
   constructor(session: Session<CkptCallbacks>) {
     super(session);
+    this.longRequestBytes = session.connection.hasDatagrams === true ? LONG_DATAGRAM_BYTES : LONG_REQUEST_BYTES;
     this.#unconfirmed = session.library.lockHolders;
     this.lastNumber = counterStart(session.library.bindings);
     this.onNotice(changed, ({ handle }) => this.opened.get(handle)?.changes?.wake());
@@ -166,7 +170,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
       const copy = operation.request.decode(operation.request.encode(request));
       return confirming.then(() => this.request(operation, copy, bytes, options));
     }
-    return bytes <= LONG_REQUEST_BYTES
+    return bytes <= this.longRequestBytes
       ? this.call(operation, request, options)
       : this.#requestInParts(operation, request);
   }

@@ -102,14 +102,13 @@ export const SA_CKPT_DEFAULT_SECTION_ID = new Uint8Array(0);
 /** SA_CKPT_GENERATED_SECTION_ID: the service generates the id. */
 export const SA_CKPT_GENERATED_SECTION_ID = new Uint8Array(0);
 
-/**
- * A longer request is sent in parts, which takes a second round trip. With the longest section id, a request must fit into a datagram
- * of `qb_ipc_type: socket`, which has 416 KiB under the usual net.core.wmem_max.
- */
-export const LONG_REQUEST_BYTES = 350 * 1024;
+/** A longer request is sent in parts, whose fixed cost would be a fifth of a shorter one's time. */
+export const LONG_REQUEST_BYTES = 512 * 1024;
+/** The same with `qb_ipc_type: socket`. A datagram has 416 KiB under the usual net.core.wmem_max, and needs room for the longest section id. */
+export const LONG_DATAGRAM_BYTES = 350 * 1024;
 /** An element of a vector counts as this much besides its id and data, because a node decodes one message in one step. */
 export const ELEMENT_BYTES = 128;
-/** The size of the parts of a long read, each of which is a round trip. It fits the same datagram as `LONG_REQUEST_BYTES`. */
+/** The size of the parts of a long read, each of which is a round trip. It fits the same datagram as `LONG_DATAGRAM_BYTES`. */
 export const READ_PART_BYTES = 320 * 1024;
 /** The size of the parts of long requests. */
 export const PART_BYTES = 128 * 1024;

@@ -24,6 +24,7 @@ export class SocketWire extends LibqbWire {
   /** Throws the system's Error if the sockets cannot be created. */
   constructor(connection: ClientConnection, offered: Offered) {
     super(connection, offered);
+    connection.hasDatagrams = true;
     const { poller, offer, socket } = offered;
     const { native } = poller;
     const addon = loadNative();

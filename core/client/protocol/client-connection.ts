@@ -46,6 +46,8 @@ interface Waiting {
 export class ClientConnection implements ServiceConnection {
   /** @internal */
   isStream = false;
+  /** @internal */
+  hasDatagrams = false;
   private wire: Wire | undefined;
   private readonly waiting: Waiting[] = [];
   private waitingBytes = 0;

@@ -20,6 +20,8 @@ export interface EventReader<E> {
 export interface ServiceConnection {
   /** @internal The connection may pass through a proxy, and so may break without the client learning of it. */
   readonly isStream?: boolean;
+  /** @internal Each message is a datagram, whose length the kernel limits. */
+  readonly hasDatagrams?: boolean;
   /**
    * Sends one request and waits for its response, which the caller owns. As in libqb, a connection has one outstanding request: later
    * requests and messages wait in order. The bytes must not be modified before the promise is settled. Rejects with a CsError if the

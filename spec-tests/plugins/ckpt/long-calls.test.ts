@@ -5,7 +5,7 @@ import { MAX_ID_BYTES } from '../../../plugins/ckpt/attributes.js';
 import type { ChangeBatch } from '../../../plugins/ckpt/changes.js';
 import { CkptLibrary } from '../../../plugins/ckpt/client.js';
 import { WriteReply, WriteRequest } from '../../../plugins/ckpt/messages.proto.js';
-import { LONG_REQUEST_BYTES, Operations, PART_BYTES } from '../../../plugins/ckpt/protocol.js';
+import { LONG_DATAGRAM_BYTES, LONG_REQUEST_BYTES, Operations, PART_BYTES } from '../../../plugins/ckpt/protocol.js';
 import { RecordLoader, stableRecordsOf } from '../../../plugins/ckpt/records.js';
 import { RULES } from '../../../plugins/ckpt/rules.js';
 import { Section } from '../../../plugins/ckpt/section.js';
@@ -201,7 +201,8 @@ describe('CKPT calls that exceed one message', function () {
     expect(await all.read(checkpoint, 's')).to.equal('keptkept');
   });
 
-  it('sends no message that exceeds a datagram under the usual net.core.wmem_max', async () => {
+  /** The longest message of a program that writes so many bytes. */
+  async function longestMessage(size: number, hasDatagrams: boolean): Promise<number> {
     const all = await CkptCluster.of([1]);
     const program = all.ais.cluster.program(1);
     let longest = 0;
@@ -212,17 +213,26 @@ describe('CKPT calls that exceed one message', function () {
         longest = Math.max(longest, message.length);
         send(message);
       };
-      return connection;
+      return Object.assign(connection, { hasDatagrams });
     };
     const library = new CkptLibrary({ connect, clock: program.clock, entropy: program.entropy });
     const ckpt = await all.settled(library.initialize({}, B_01_01));
     const attributes = { ...LARGE, maxSectionIdSize: MAX_ID_BYTES };
     const checkpoint = await all.settled(ckpt.checkpointOpen('C', attributes, RWC, SA_TIME_END));
     for (const id of ['s', 's'.repeat(MAX_ID_BYTES)]) {
-      await all.create(checkpoint, id, 'a'.repeat(LONG_REQUEST_BYTES));
-      await all.settled(checkpoint.sectionOverwrite(id, 'b'.repeat(LONG_REQUEST_BYTES)));
+      await all.create(checkpoint, id, 'a'.repeat(size));
+      await all.settled(checkpoint.sectionOverwrite(id, 'b'.repeat(size)));
     }
-    expect(longest).to.be.within(LONG_REQUEST_BYTES, DATAGRAM_BYTES);
+    return longest;
+  }
+
+  it('sends no message that exceeds a datagram under the usual net.core.wmem_max', async () => {
+    expect(await longestMessage(LONG_DATAGRAM_BYTES, true)).to.be.within(LONG_DATAGRAM_BYTES, DATAGRAM_BYTES);
+    expect(await longestMessage(LONG_REQUEST_BYTES, true)).to.be.below(DATAGRAM_BYTES);
+  });
+
+  it('sends a longer request whole over other transports', async () => {
+    expect(await longestMessage(LONG_REQUEST_BYTES, false)).to.be.above(LONG_REQUEST_BYTES);
   });
 
   for (const call of ['a batch of changes with long ids', 'a read of many elements'])

@@ -4,7 +4,7 @@
 
 #include "ckpt.h"
 
-/* See plugins/ckpt/protocol.ts. These libraries send no datagrams, so they send longer requests whole. */
+/* See plugins/ckpt/protocol.ts. These libraries send no datagrams. */
 #define LONG_REQUEST_BYTES (512 * 1024)
 #define PART_BYTES (128 * 1024)
 

@@ -93,6 +93,10 @@ for (const type of ['shm', 'socket'] as const) {
     const echo = async (connection: ServiceConnection, body: Uint8Array): Promise<Uint8Array> =>
       (await connection.request(requestMessage(Request.ECHO, body))).subarray(24);
 
+    it('says whether its messages are datagrams', async () => {
+      expect((await connect()).hasDatagrams).to.equal(type === 'socket');
+    });
+
     it('asks and is answered, in order, messages of many lengths', async () => {
       const connection = await connect();
       const lengths = type === 'shm' ? [0, 1, 3, 4, 1000, 1_000_000] : [0, 1, 3, 4, 1000, 100_000];
