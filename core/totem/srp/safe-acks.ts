@@ -4,8 +4,9 @@ import { MCAST_HEADER_BYTES, mcastGuarantee, mcastOriginator } from '../wire/mca
 import { SequencerKind } from '../wire/sequencer-frame.js';
 import { ALL } from './numbering.js';
 import type { RingState } from './ring-state.js';
+import { SafeStreak } from './safe-streak.js';
 import { before, earlier, later, next } from './sequence.js';
-import { ACKNOWLEDGE_MS, STREAK } from './token-demand.js';
+import { ACKNOWLEDGE_MS } from './token-demand.js';
 
 /** Makes frames safe without the token: members acknowledge them to their sender, which announces the result. */
 export class SafeAcks {
@@ -20,8 +21,9 @@ export class SafeAcks {
   /** This node has found frames to be safe, and has not told the others. */
   private hasNews = false;
   /** This node's consecutive safe frames that each followed the previous one's delivery at once. */
-  private streak = 0;
+  private readonly streak = new SafeStreak();
   private safeAt = -Infinity;
+  private sentAt = -Infinity;
 
   constructor(private readonly ring: RingState) {}
 
@@ -30,7 +32,7 @@ export class SafeAcks {
     this.arus = new Uint32Array(formingMembers.length).fill(firstSeq);
     this.scanned = this.own = firstSeq;
     this.hasNews = false;
-    this.streak = 0;
+    this.streak.reset();
   }
 
   /** Keeps all numbers recent. An old one would seem to be ahead after half the sequence space. */
@@ -50,7 +52,10 @@ export class SafeAcks {
   /** This node has multicast a frame, which carries its news. */
   sent(now: number): void {
     this.hasNews = false;
-    this.streak = now - this.safeAt < ACKNOWLEDGE_MS ? this.streak + 1 : 0;
+    // The token leaves this long after a frame, and a later one may have waited for that.
+    if (now - Math.min(this.safeAt, this.sentAt) < ACKNOWLEDGE_MS) this.streak.extend();
+    else this.streak.end();
+    this.sentAt = now;
   }
 
   /** Acknowledges the safe frames that the aru has passed, and finds out which of its own are safe. */
@@ -62,7 +67,7 @@ export class SafeAcks {
       const offset = order.queue.offsetAt((this.scanned = next(this.scanned)));
       const littleEndian = byteOrderOf(view, offset, MCAST_HEADER_BYTES)!;
       const sender = mcastOriginator(view, offset, littleEndian);
-      if (sender !== nodeId) this.streak = 0;
+      if (sender !== nodeId) this.streak.end();
       this.isLatestSafe = mcastGuarantee(view, offset, littleEndian) === Guarantee.SAFE;
       if (!this.isLatestSafe) continue;
       if (sender === nodeId) this.own = this.scanned;
@@ -75,7 +80,7 @@ export class SafeAcks {
   announceUnlessInRow(): void {
     if (!this.hasNews) return;
     const { numbering, roundTrips } = this.ring;
-    if (this.streak < STREAK || !numbering.isHere || roundTrips.longestMs > ACKNOWLEDGE_MS) this.announce();
+    if (!this.streak.expectsMore || !numbering.isHere || roundTrips.longestMs > ACKNOWLEDGE_MS) this.announce();
   }
 
   announce(): void {

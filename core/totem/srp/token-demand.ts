@@ -2,14 +2,13 @@ import type { OrfToken } from '../wire/orf-token.js';
 import { awaitsSafety } from './delivery.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
+import { SafeStreak } from './safe-streak.js';
 import { before, distance } from './sequence.js';
 
 const NOBODY = 0;
 const SEVERAL = -1;
 /** A resting token follows a message after this time, like a delayed acknowledgement: one rotation serves all messages until then. */
 export const ACKNOWLEDGE_MS = 2;
-/** After this many safe messages in quick succession, another is expected. */
-export const STREAK = 4;
 
 /**
  * The token, as this node has left it at the end of its last visit. `finishVisit` makes every transition but the last.
@@ -51,7 +50,7 @@ export class TokenDemand {
   private sentSeq = 0;
   private safeAt = NaN;
   /** Consecutive visits with a safe message that followed this node's previous one quickly, with no other member's between them. */
-  private streak = 0;
+  private readonly streak = new SafeStreak();
 
   constructor(
     private readonly ring: RingState,
@@ -73,7 +72,7 @@ export class TokenDemand {
     this.forwardedSeq = this.ring.firstTokenSeq;
     this.seqAtDeparture = this.ring.firstSeq;
     this.rotationAt = this.safeAt = NaN;
-    this.streak = 0;
+    this.streak.reset();
   }
 
   /** Returns the time of the latest rotation. A member whose own measurement may include a rest takes that time from the token. */
@@ -108,7 +107,7 @@ export class TokenDemand {
       ring.tokenHeld = mayRest && sent === 0 && this.requester !== SEVERAL;
       token.lastSender = ring.tokenHeld ? this.requester : ring.nodeId;
       token.isWanted = false;
-      token.defersSafety = sent > 0 && this.streak >= STREAK;
+      token.defersSafety = sent > 0 && this.streak.expectsMore;
       return this.depart('released', now);
     }
     token.isWanted ||= this.needsVisit(order, token.defersSafety);
@@ -166,7 +165,8 @@ export class TokenDemand {
     if (Number.isNaN(this.safeAt) && !before(order.safeThrough, this.sentSeq)) this.safeAt = now;
     if (sent === 0) return;
     const follows = distance(this.sentSeq, token.seq) === sent && now - this.safeAt < ACKNOWLEDGE_MS;
-    this.streak = follows && awaitsSafety(ring, order) ? this.streak + 1 : 0;
+    if (follows && awaitsSafety(ring, order)) this.streak.extend();
+    else this.streak.end();
     this.sentSeq = token.seq;
     this.safeAt = NaN;
   }

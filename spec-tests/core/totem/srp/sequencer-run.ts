@@ -24,6 +24,7 @@ export const SEQUENCER_EPISODES = [
   { name: 'lostFrames', size: 5, hopMs: 1 },
   { name: 'tokenJobs', size: 3, hopMs: 2 },
   { name: 'failureAtEachStep', size: 3, hopMs: 4 },
+  { name: 'waitingSender', size: 3, hopMs: 0.25 },
 ] as const;
 
 /** The rules of the sequencer (core/totem/README.md), on rings without services. */
@@ -105,6 +106,24 @@ class SequencerRun {
     rings.send(1);
     rings.hop();
     this.takes(4, [rings.send(3)]);
+  }
+
+  /** The sender's program waits until each message is delivered on the other nodes, and learns that outside the ring. */
+  private waitingSender(): void {
+    const { rings } = this;
+    const hops = Array.from({ length: 900 }, () => this.hopsOf([rings.send(2, SAFE)]));
+    const late = hops.slice(400).filter((taken) => taken > 3).length;
+    this.check(late < 5, Property.HOPS, `${late} of 500 awaited safe messages take more than 3 hops`);
+    const row = (): void => {
+      for (let i = 0; i < 300; i++) this.takes(2, [rings.send(2, SAFE)], [2]);
+      rings.run(20);
+    };
+    row();
+    row();
+    const kinds = this.record();
+    row();
+    const announcements = count(kinds, 'ANNOUNCEMENT') / 2;
+    this.check(announcements < 50, Property.HOPS, `${announcements} announcements in a later row of 300`);
   }
 
   private distantMember(): void {
@@ -314,10 +333,15 @@ class SequencerRun {
   }
 
   private takes(limit: number, messages: readonly string[], at = this.ids, when = ''): void {
+    const hops = this.hopsOf(messages, at);
+    this.check(hops <= limit, Property.HOPS, `${messages[0]} takes ${hops} hops, not ${limit} ${when}`);
+  }
+
+  private hopsOf(messages: readonly string[], at = this.ids): number {
     let hops = 0;
     for (; hops < 200 && !at.every((id) => messages.every((message) => this.has(id, message))); hops++)
       this.rings.hop();
-    this.check(hops <= limit, Property.HOPS, `${messages[0]} takes ${hops} hops, not ${limit} ${when}`);
+    return hops;
   }
 
   private has(id: number, message: string): boolean {

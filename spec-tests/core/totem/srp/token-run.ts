@@ -112,6 +112,11 @@ class TokenRun extends ClusterRun {
     const exchange = (): Promise<void> => call(2, 2);
     for (let i = 0; i < 16; i++) await exchange();
     await this.costs('an answered one', exchange, exchange, 11, { packets: 17, tokens: 12, wakeups: 17, syncs: 0 });
+    const awaited = async (): Promise<void> => {
+      for (let i = 0; i < 100; i++) await call(3);
+    };
+    await awaited();
+    await this.takes('a row of 100 that are each awaited on another node', awaited, 2 + 700 * HOP_MS);
   }
 
   private async lostPackets(): Promise<void> {
