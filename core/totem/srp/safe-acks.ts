@@ -1,12 +1,12 @@
 import { Guarantee } from '../../base/ring.js';
+import { Streak } from '../../base/streak.js';
 import { byteOrderOf } from '../wire/header.js';
 import { MCAST_HEADER_BYTES, mcastGuarantee, mcastOriginator } from '../wire/mcast.js';
 import { SequencerKind } from '../wire/sequencer-frame.js';
 import { ALL } from './numbering.js';
 import type { RingState } from './ring-state.js';
-import { SafeStreak } from './safe-streak.js';
 import { before, earlier, later, next } from './sequence.js';
-import { ACKNOWLEDGE_MS } from './token-demand.js';
+import { ACKNOWLEDGE_MS, STREAK } from './token-demand.js';
 
 /** Makes frames safe without the token: members acknowledge them to their sender, which announces the result. */
 export class SafeAcks {
@@ -21,7 +21,7 @@ export class SafeAcks {
   /** This node has found frames to be safe, and has not told the others. */
   private hasNews = false;
   /** This node's consecutive safe frames that each followed the previous one's delivery at once. */
-  private readonly streak = new SafeStreak();
+  private readonly streak = new Streak(STREAK);
   private safeAt = -Infinity;
   private sentAt = -Infinity;
 

@@ -1,14 +1,16 @@
+import { Streak } from '../../base/streak.js';
 import type { OrfToken } from '../wire/orf-token.js';
 import { awaitsSafety } from './delivery.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
-import { SafeStreak } from './safe-streak.js';
 import { before, distance } from './sequence.js';
 
 const NOBODY = 0;
 const SEVERAL = -1;
 /** A resting token follows a message after this time, like a delayed acknowledgement: one rotation serves all messages until then. */
 export const ACKNOWLEDGE_MS = 2;
+/** After this many safe messages in quick succession, another is expected. */
+export const STREAK = 4;
 
 /**
  * The token, as this node has left it at the end of its last visit. `finishVisit` makes every transition but the last.
@@ -50,7 +52,7 @@ export class TokenDemand {
   private sentSeq = 0;
   private safeAt = NaN;
   /** Consecutive visits with a safe message that followed this node's previous one quickly, with no other member's between them. */
-  private readonly streak = new SafeStreak();
+  private readonly streak = new Streak(STREAK);
 
   constructor(
     private readonly ring: RingState,

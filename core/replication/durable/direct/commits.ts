@@ -1,5 +1,6 @@
 import type { Clock } from '../../../base/clock.js';
 import { Fifo } from '../../../base/fifo.js';
+import { Streak } from '../../../base/streak.js';
 import type { Voters } from '../messages.proto.js';
 import { quorumIndex } from '../voters.js';
 import { NO_LEADER, type LeaderChoice } from './leader-choice.js';
@@ -23,7 +24,7 @@ export class Commits {
   private announced = 0;
   /** The time of this leader's last commit, until the next entry. */
   private committedAt: number | undefined;
-  private streak = 0;
+  private readonly streak = new Streak(STREAK);
   /** The nodes whose clients wait for the entries that are neither stored nor committed. */
   private readonly waiters = new Fifo<{ readonly index: number; readonly node: number }>();
 
@@ -40,9 +41,11 @@ export class Commits {
     const { waiters, leader } = this;
     while ((waiters.at(0)?.index ?? Infinity) <= this.announced) waiters.shift();
     if (leader !== NO_LEADER && waiter !== leader) waiters.push({ index, node: waiter });
-    if (waiter !== this.nodeId) this.streak = 0;
-    else if (this.committedAt !== undefined)
-      this.streak = this.clock.now() - this.committedAt < STREAK_GAP_MS ? this.streak + 1 : 0;
+    if (waiter !== this.nodeId) this.streak.end();
+    else if (this.committedAt !== undefined) {
+      if (this.clock.now() - this.committedAt < STREAK_GAP_MS) this.streak.extend();
+      else this.streak.end();
+    }
     this.committedAt = undefined;
   }
 
@@ -88,7 +91,7 @@ export class Commits {
     const message = encode.committed(this.index, this.links.receivedByAll);
     this.announced = this.index;
     this.committedAt = this.clock.now();
-    if (this.streak >= STREAK && this.choice.areAllClose)
+    if (this.streak.expectsMore && this.choice.areAllClose)
       return this.links.sendToOthersBy(message, this.committedAt + ANNOUNCEMENT_DELAY_MS);
     this.links.queueForOthers(message);
     this.links.flush();

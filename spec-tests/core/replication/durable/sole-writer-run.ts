@@ -8,7 +8,7 @@ const PROPERTY = "sole writer: a commit shares the next write's datagram, or fol
 const WRITES = 40;
 const DELAY_MS = 2.2;
 
-/** One client on a LAN writes without pauses, and then stops. */
+/** One client on a LAN writes without pauses, and then stops. At last it waits for a watch on another node after each write. */
 export function runSoleWriter(seed: number): Promise<ServiceRunResult> {
   return new SoleWriterRun(seed).play(PROPERTY);
 }
@@ -48,6 +48,15 @@ class SoleWriterRun extends ClusterRun {
       const { value: seen } = await reader.map.get('key', { stale: true });
       if (seen !== value) this.violate(PROPERTY, `node 3 has ${JSON.stringify(seen)} instead of ${value}`);
     }
+    const changes = reader.map.watch('key')[Symbol.asyncIterator]();
+    await changes.next();
+    let late = 0;
+    for (let count = 0; count < 3 * WRITES; count++) {
+      const began = cluster.now;
+      await Promise.all([writer.map.set('key', ++value), changes.next()]);
+      if (cluster.now - began >= 2) late++;
+    }
+    if (late > 2) this.violate(PROPERTY, `${late} of ${3 * WRITES} writes that await a watch on node 3 took 2 ms`);
   }
 
   private get sent(): number {
