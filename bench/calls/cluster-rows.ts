@@ -3,31 +3,34 @@ import { connect, type Cluster } from 'chorale';
 import store from '../coordination/store-service.js';
 import { MAX_VALUE_BYTES, callersOf, timeCallers, type Call, type Row } from './row.js';
 
-/** The calls of `connect()`. Each stores its value under `name`, if anywhere. */
-const CALLS: Record<string, (cluster: Cluster, name: string, value: string) => Call | Promise<Call>> = {
+/** A call stores its value under `name`, if anywhere. The `receiver` is on another node. */
+type Prepare = (cluster: Cluster, name: string, value: string, receiver: Cluster) => Call | Promise<Call>;
+
+/** The calls of `connect()`. */
+const CALLS: Record<string, Prepare> = {
   'map write': (cluster, name, value) => () => cluster.map.set(name, value),
   async 'map read'(cluster, name, value) {
     await cluster.map.set(name, value);
     return () => cluster.map.get(name);
   },
-  async 'map write, until its watch'(cluster, name, value) {
+  async 'map write, until its watch'(cluster, name, value, receiver) {
     await cluster.map.set(name, '');
-    const changes = cluster.map.watch(name)[Symbol.asyncIterator]();
+    const changes = receiver.map.watch(name)[Symbol.asyncIterator]();
     await changes.next();
     return () => Promise.all([cluster.map.set(name, value), changes.next()]);
   },
-  'job, added and done'(cluster, name, value) {
+  'job, added and done'(cluster, name, value, receiver) {
     const queue = cluster.queue(name);
     let done: () => void;
     const work = async (): Promise<void> => {
-      for await (const job of queue.take()) await job.done().then(() => done());
+      for await (const job of receiver.queue(name).take()) await job.done().then(() => done());
     };
     void work();
     return () => Promise.all([new Promise<void>((resolve) => (done = resolve)), queue.add(value)]);
   },
-  async 'topic message'(cluster, name, value) {
+  async 'topic message'(cluster, name, value, receiver) {
     const topic = cluster.topic(name);
-    const subscription = topic.subscribe();
+    const subscription = receiver.topic(name).subscribe();
     await subscription.ready;
     const messages = subscription[Symbol.asyncIterator]();
     return () => Promise.all([topic.publish(value), messages.next()]);
@@ -42,14 +45,17 @@ export const CLUSTER_ROWS = (['TypeScript', 'stream'] as const).flatMap((via) =>
     call,
     ...(call !== 'lock and unlock' && { maxBytes: MAX_VALUE_BYTES }),
     async time(ring, load) {
-      const path = ring.path(2);
-      const stream = join(dirname(path), 'stream/choraled-node-2.stream');
-      const cluster = await connect({ ...(via === 'stream' ? { stream } : { path }), timeoutMs: 60_000 });
+      const connectTo = (node: number): Promise<Cluster> => {
+        const path = ring.path(node);
+        const stream = join(dirname(path), `stream/choraled-node-${node}.stream`);
+        return connect({ ...(via === 'stream' ? { stream } : { path }), timeoutMs: 60_000 });
+      };
+      const [cluster, receiver] = await Promise.all([connectTo(2), connectTo(3)]);
       const value = 'x'.repeat(load.bytes);
       try {
-        return await timeCallers(await callersOf(load, (name) => prepare(cluster, name, value)), load);
+        return await timeCallers(await callersOf(load, (name) => prepare(cluster, name, value, receiver)), load);
       } finally {
-        await cluster.close();
+        await Promise.all([cluster.close(), receiver.close()]);
       }
     },
   })),

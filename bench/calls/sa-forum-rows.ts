@@ -18,11 +18,11 @@ export const SA_FORUM_LIMITS: Readonly<Record<string, { maxBytes: number }>> = {
   event: { maxBytes: 64 * KIB },
 };
 
-/** The callers share one library handle, as the tasks of a program do. */
+/** The callers share one library handle, as the tasks of a program do. The `receiver` is on another node. */
 function row<Handle extends { finalize(): unknown }>(
   call: string,
   initialize: (bindings: LibraryBindings) => Promise<Handle>,
-  prepare: (handle: Handle, name: string, data: Uint8Array) => Call | Promise<Call>,
+  prepare: (handle: Handle, name: string, data: Uint8Array, receiver: Handle) => Call | Promise<Call>,
 ): Row {
   return {
     via: 'TypeScript',
@@ -30,11 +30,13 @@ function row<Handle extends { finalize(): unknown }>(
     ...SA_FORUM_LIMITS[call],
     async time(ring, load) {
       const handle = await initialize(daemonBindings({ path: ring.path(2) }));
+      const receiver = await initialize(daemonBindings({ path: ring.path(3) }));
       const data = new Uint8Array(load.bytes);
       try {
-        return await timeCallers(await callersOf(load, (name) => prepare(handle, name, data)), load);
+        return await timeCallers(await callersOf(load, (name) => prepare(handle, name, data, receiver)), load);
       } finally {
         await handle.finalize();
+        await receiver.finalize();
       }
     },
   };
@@ -73,9 +75,9 @@ export const SA_FORUM_ROWS: readonly Row[] = [
   row(
     'queue message',
     (bindings) => new MsgLibrary(bindings).initialize({}, B_01_01),
-    async (handle, name, data) => {
+    async (handle, name, data, receiver) => {
       const attributes = { creationFlags: 0, size: Array<number>(4).fill(2 * data.length), retentionTime: 0n };
-      const queue = await handle.queueOpen(name, attributes, OpenFlags.CREATE, SA_TIME_END);
+      const queue = await receiver.queueOpen(name, attributes, OpenFlags.CREATE, SA_TIME_END);
       return async () => {
         await handle.messageSend(name, { data }, SA_TIME_END);
         await queue.messageGet(SA_TIME_END);
@@ -95,11 +97,12 @@ export const SA_FORUM_ROWS: readonly Row[] = [
         B_01_01,
         { dispatch: 'automatic' },
       ),
-    async (handle, name, data) => {
+    async (handle, name, data, receiver) => {
       const { PUBLISHER, SUBSCRIBER, CREATE } = ChannelOpenFlags;
-      const channel = await handle.channelOpen(name, PUBLISHER | SUBSCRIBER | CREATE, SA_TIME_END);
+      const channel = await handle.channelOpen(name, PUBLISHER | CREATE, SA_TIME_END);
+      const subscribed = await receiver.channelOpen(name, SUBSCRIBER, SA_TIME_END);
       const id = deliveries.length++;
-      await channel.eventSubscribe([], id);
+      await subscribed.eventSubscribe([], id);
       const event = channel.eventAllocate();
       return () => Promise.all([new Promise<void>((resolve) => (deliveries[id] = resolve)), event.publish(data)]);
     },
