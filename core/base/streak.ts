@@ -1,38 +1,42 @@
-/** At this length, too few of a waiting sender's messages are delayed to affect their p99. */
-const MAX_LENGTH = 256;
-/** So many right predictions make up for the wrong one at the end of a streak. */
-const ENOUGH_HITS = 4;
+/** The cost of a wrong prediction, in messages. One delay in so many does not affect their p99. */
+const MISS_COST = 256;
+/** Four right predictions make up for a wrong one. */
+const HIT_GAIN = MISS_COST / 4;
+/** Jitter causes a few wrong predictions in a row by chance. */
+const MAX_CREDIT = 4 * MISS_COST;
 
 /**
  * Counts a node's messages in quick succession, to predict that another follows, which can carry the news of its predecessor. A wrong
- * prediction delays that news, and the sender may be waiting for its effect on another node. So a streak that ends as soon as it is
- * relied on makes the next one count for longer.
+ * prediction delays that news, and the sender may be waiting for its effect on another node.
+ *
+ * The invariant: wrong predictions are paid for by messages and by right predictions, and none is made while in debt.
  */
 export class Streak {
   private length = 0;
-  private neededLength: number;
+  private credit = MAX_CREDIT;
 
-  constructor(private readonly minLength: number) {
-    this.neededLength = minLength;
-  }
+  constructor(private readonly minLength: number) {}
 
   get expectsMore(): boolean {
-    return this.length >= this.neededLength;
+    return this.length >= this.minLength && this.credit >= 0;
   }
 
   reset(): void {
     this.length = 0;
-    this.neededLength = this.minLength;
+    this.credit = MAX_CREDIT;
   }
 
   extend(): void {
+    this.add(this.expectsMore ? HIT_GAIN : 1);
     this.length++;
   }
 
   end(): void {
-    const hits = this.length - this.neededLength;
-    if (hits >= ENOUGH_HITS) this.neededLength = this.minLength;
-    else if (hits >= 0) this.neededLength = Math.min(4 * this.neededLength, MAX_LENGTH);
+    this.add(this.expectsMore ? -MISS_COST : 1);
     this.length = 0;
+  }
+
+  private add(credit: number): void {
+    this.credit = Math.min(this.credit + credit, MAX_CREDIT);
   }
 }

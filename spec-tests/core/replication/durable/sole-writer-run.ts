@@ -51,12 +51,13 @@ class SoleWriterRun extends ClusterRun {
     const changes = reader.map.watch('key')[Symbol.asyncIterator]();
     await changes.next();
     let late = 0;
-    for (let count = 0; count < 3 * WRITES; count++) {
+    for (let count = 0; count < 4 * WRITES; count++) {
       const began = cluster.now;
       await Promise.all([writer.map.set('key', ++value), changes.next()]);
-      if (cluster.now - began >= 2) late++;
+      // The leader needs a few wrong predictions to notice that the writer waits.
+      if (count >= 2 * WRITES && cluster.now - began >= 2) late++;
     }
-    if (late > 2) this.violate(PROPERTY, `${late} of ${3 * WRITES} writes that await a watch on node 3 took 2 ms`);
+    if (late > 1) this.violate(PROPERTY, `${late} of ${2 * WRITES} writes that await a watch on node 3 took 2 ms`);
   }
 
   private get sent(): number {
