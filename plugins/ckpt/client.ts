@@ -96,7 +96,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
 
   constructor(session: Session<CkptCallbacks>) {
     super(session);
-    this.longRequestBytes = session.connection.hasDatagrams === true ? LONG_DATAGRAM_BYTES : LONG_REQUEST_BYTES;
+    this.longRequestBytes = session.connection.hasDatagrams === false ? LONG_REQUEST_BYTES : LONG_DATAGRAM_BYTES;
     this.#unconfirmed = session.library.lockHolders;
     this.lastNumber = counterStart(session.library.bindings);
     this.onNotice(changed, ({ handle }) => this.opened.get(handle)?.changes?.wake());

@@ -20,7 +20,7 @@ export interface EventReader<E> {
 export interface ServiceConnection {
   /** @internal The connection may pass through a proxy, and so may break without the client learning of it. */
   readonly isStream?: boolean;
-  /** @internal Each message is a datagram, whose length the kernel limits. */
+  /** @internal Each message is a datagram, whose length the kernel limits. Missing if unknown, as in a program's own wrapper. */
   readonly hasDatagrams?: boolean;
   /**
    * Sends one request and waits for its response, which the caller owns. As in libqb, a connection has one outstanding request: later

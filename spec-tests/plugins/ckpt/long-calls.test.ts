@@ -202,7 +202,7 @@ describe('CKPT calls that exceed one message', function () {
   });
 
   /** The longest message of a program that writes so many bytes. */
-  async function longestMessage(size: number, hasDatagrams: boolean): Promise<number> {
+  async function longestMessage(size: number, hasDatagrams: boolean | undefined): Promise<number> {
     const all = await CkptCluster.of([1]);
     const program = all.ais.cluster.program(1);
     let longest = 0;
@@ -229,6 +229,10 @@ describe('CKPT calls that exceed one message', function () {
   it('sends no message that exceeds a datagram under the usual net.core.wmem_max', async () => {
     expect(await longestMessage(LONG_DATAGRAM_BYTES, true)).to.be.within(LONG_DATAGRAM_BYTES, DATAGRAM_BYTES);
     expect(await longestMessage(LONG_REQUEST_BYTES, true)).to.be.below(DATAGRAM_BYTES);
+  });
+
+  it('assumes datagrams for a connection that does not name its transport', async () => {
+    expect(await longestMessage(LONG_REQUEST_BYTES, undefined)).to.be.below(DATAGRAM_BYTES);
   });
 
   it('sends a longer request whole over other transports', async () => {
