@@ -22,6 +22,9 @@ export function maxMessageBytes(payloadBytes: number): number {
   return ASSEMBLY_BYTES - payloadBytes - 1;
 }
 
+/** The only chunk of a reset frame, which aborts an unfinished message. No receiver delivers it. */
+export const RESET = new Uint8Array(1);
+
 /** The highest number of a fragment. */
 export const LAST_FRAGMENT = 255;
 

@@ -7,9 +7,20 @@ import { MCAST_HEADER_BYTES, mcastOriginator } from '../wire/mcast.js';
 import type { PackingCounters } from './counters.js';
 import type { GroupTable } from './groups.js';
 import { ProxiedStreams, type ProxiedMessage } from './proxied-streams.js';
-import { CONTINUATION_AT, COUNT_AT, FRAGMENTED_AT, LENGTH_BYTES, PACKET_HEADER_BYTES } from './packet.js';
+import { CONTINUATION_AT, COUNT_AT, FRAGMENTED_AT, LENGTH_BYTES, PACKET_HEADER_BYTES, RESET } from './packet.js';
 
 const BAD_LENGTHS = 'its length table does not match its size';
+
+/** Checks a frame's fragment number against the expected one. Returns whether the messages that end in the frame are delivered. */
+function follow(assembly: Assembly, continuation: number, fragmented: number): boolean {
+  if (!assembly.throwingAway && continuation === assembly.lastFragment) {
+    assembly.lastFragment = fragmented;
+    return true;
+  }
+  // Discarding stops *after* a frame with fragmented 0 or 1. `lastFragment` is left unchanged, as in Corosync.
+  assembly.throwingAway = !assembly.throwingAway || fragmented > 1;
+  return false;
+}
 
 /**
  * The receiving half: takes frame payloads in agreed order and passes complete messages to the groups. A message within one frame is
@@ -116,7 +127,10 @@ export class Receiver {
 
     const assembly = this.assemblyOf(sender, continuation) ?? this.proxiedAssembly(offset, sender, littleEndian);
     if (assembly === undefined) return this.drop(sender, 'the node is not a member of the ring');
-    const deliverable = this.follow(assembly, continuation, fragmented, sender);
+    const deliverable = follow(assembly, continuation, fragmented);
+    // Neither is a fault: a sender aborts a message with a reset frame, and a proxy with two.
+    const isReset = fragmented === 0 && end - chunks === RESET.length && bytes[chunks] === RESET[0];
+    if (!deliverable && !isReset && this.members.has(sender)) this.discarded(sender, continuation, assembly);
     const whole = fragmented === 0 ? count : count - 1;
     try {
       if (deliverable) this.deliver(assembly, offset, whole, chunks, sender, littleEndian);
@@ -189,16 +203,7 @@ export class Receiver {
     return this.members.has(member) ? this.proxied.of(member, name) : undefined;
   }
 
-  /** Checks the frame's fragment number against the expected one. Returns whether the messages that end in it are delivered. */
-  private follow(assembly: Assembly, continuation: number, fragmented: number, sender: number): boolean {
-    if (!assembly.throwingAway && continuation === assembly.lastFragment) {
-      assembly.lastFragment = fragmented;
-      return true;
-    }
-    // Discarding stops *after* a frame with fragmented 0 or 1. `lastFragment` is left unchanged, as in Corosync.
-    assembly.throwingAway = !assembly.throwingAway || fragmented > 1;
-    // For a proxied sender this is no fault: its proxy aborts messages this way.
-    if (!this.members.has(sender)) return false;
+  private discarded(sender: number, continuation: number, assembly: Assembly): void {
     const count = ++this.counters.thrownAwayFrames;
     if (isPowerOfTwo(count)) {
       this.logger.log(
@@ -207,7 +212,6 @@ export class Receiver {
           `${assembly.lastFragment} was the last (${count} frames so far)`,
       );
     }
-    return false;
   }
 
   private drop(sender: number, why: string): void {

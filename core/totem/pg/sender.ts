@@ -6,7 +6,7 @@ import type { Assembly } from './assembly.js';
 import type { PackingCounters } from './counters.js';
 import { FillingFrame } from './filling-frame.js';
 import { HeldFrames } from './held-frames.js';
-import { LAST_FRAGMENT, fragmentBefore, maxMessageBytes, nextFragment } from './packet.js';
+import { LAST_FRAGMENT, fragmentBefore, maxMessageBytes, nextFragment, RESET } from './packet.js';
 
 /**
  * A message that does not fit is started in the current frame only if this much room is left. Fragmentation costs every receiver a
@@ -17,9 +17,6 @@ const MIN_FRAGMENT_BYTES = 128;
 const LONG_MESSAGE_BYTES = 512;
 /** Parts up to this length are copied byte by byte: that is cheaper than a call of TypedArray.set. */
 const SHORT_PART_BYTES = 24;
-
-/** The only chunk of a reset frame, which aborts an unfinished message. No receiver delivers it. */
-const RESET = new Uint8Array(1);
 
 const NO_PARTS: readonly Uint8Array[] = [];
 

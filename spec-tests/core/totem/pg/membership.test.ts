@@ -54,6 +54,14 @@ describe('packing: a message cut by a membership change', () => {
     expect(new Set(nodes.map(({ port }) => port.frames.free)).size).to.equal(1);
   });
 
+  it('makes no member report a discarded frame for the reset frame', () => {
+    const { rings, nodes } = cutMessage(5 * FULL, 2);
+    rings.form([1, 2, 3, 4]);
+    synchronize(nodes);
+    rings.settle();
+    expect(nodes.map(({ packing }) => packing.counters.thrownAwayFrames)).to.deep.equal([0, 0, 0, 0]);
+  });
+
   it('goes on where it was when nobody joins', () => {
     const { rings, nodes } = cutMessage(5 * FULL, 2);
     rings.form([1, 2], [3, 4]);
