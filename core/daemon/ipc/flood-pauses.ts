@@ -12,8 +12,11 @@ const FLOOD_BACKLOG = 48;
 const ENOUGH_REQUESTS = 200;
 /** Consecutive pauses in which a client may make no progress, since it does not get a CPU in each. */
 export const MAX_UNPRODUCTIVE_PAUSES = 8;
-/** Wake-ups between trial pauses: few enough to leave the 99th percentile of latency alone. */
-const TRIAL_INTERVAL = 256;
+/**
+ * Wake-ups between trial pauses, which double with each trial that finds no flood. A call takes several wake-ups, and garbage
+ * collections already delay almost one call in a hundred, so more frequent trials would set a waiting client's 99th percentile.
+ */
+const TRIAL_INTERVAL = { min: 256, max: 4096 };
 
 export interface Sender {
   /** Its requests in shared memory. */
@@ -29,7 +32,8 @@ export interface Sender {
  */
 export class FloodPauses {
   private pausesLeft = 0;
-  private toSkip = TRIAL_INTERVAL;
+  private interval = TRIAL_INTERVAL.min;
+  private toSkip = this.interval;
 
   constructor(private readonly cpus: Cpus) {}
 
@@ -47,8 +51,10 @@ export class FloodPauses {
     const isBusy = this.cpus.areAllBusy();
     if (isBusy) this.cpus.yieldFor(this.pausesLeft > 0 ? PAUSE_MS : TRIAL_MS);
     const isFlood = isBusy && mostUnread(senders) - before >= FLOOD_REQUESTS;
+    if (isFlood) this.interval = TRIAL_INTERVAL.min;
+    else if (isBusy && this.pausesLeft === 0) this.interval = Math.min(2 * this.interval, TRIAL_INTERVAL.max);
     this.pausesLeft = isFlood ? MAX_UNPRODUCTIVE_PAUSES : Math.max(0, this.pausesLeft - 1);
-    this.toSkip = TRIAL_INTERVAL;
+    this.toSkip = this.interval;
   }
 }
 

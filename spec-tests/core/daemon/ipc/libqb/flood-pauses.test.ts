@@ -52,10 +52,21 @@ describe('pauses of a daemon with real-time priority (core/totem/performance.md)
 
   it('hardly ever delay a program that waits for its answers, and begin when it floods', () => {
     const machine = new Machine(1);
-    // Less than half of the wake-ups that would move the 99th percentile.
-    expect(machine.pausesIn(100_000)).to.be.below(500);
+    // With three wake-ups for each call, that is one call in a thousand.
+    expect(machine.pausesIn(100_000)).to.be.below(33);
     machine.sends = 100;
-    expect(machine.pausesIn(20_000)).to.be.above(10_000);
+    expect(machine.pausesIn(20_000)).to.be.above(15_000);
+  });
+
+  it('resume soon in a flood that has paused, however long its client had waited for answers before', () => {
+    const machine = new Machine(1);
+    machine.pausesIn(100_000);
+    machine.sends = 100;
+    machine.pausesIn(5000);
+    machine.sends = 0;
+    machine.pausesIn(20);
+    machine.sends = 100;
+    expect(machine.pausesIn(1000)).to.be.above(700);
   });
 
   it('delay a token once, by 0.6 ms during a flood and by 0.2 ms as a trial', () => {
