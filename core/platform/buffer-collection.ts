@@ -5,11 +5,12 @@
  * A thread's room is the growth at which V8 begins a full collection. The invariant: the thread makes a minor collection whenever its
  * buffers have grown by a third of that.
  */
-import { PerformanceObserver, constants } from 'node:perf_hooks';
+import { constants } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
 import { uninitialized } from '../base/bytes.js';
+import { onCollections } from './gc-events.js';
 import { optionalNative } from './native.js';
 
 const MIB = 1024 * 1024;
@@ -110,12 +111,11 @@ function setGrowth(percent: number): void {
 }
 
 function watchCollections(): void {
-  new PerformanceObserver((list) => {
-    const kinds = list.getEntries().map((entry) => (entry as unknown as { detail: { kind: number } }).detail.kind);
+  onCollections((kinds) => {
     isMarking = kinds.at(-1) === constants.NODE_PERFORMANCE_GC_INCREMENTAL;
     // A full collection sets the room anew. If that were less than the interval, only further full collections would follow.
     if (kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) intervalBytes = MIN_INTERVAL_BYTES;
-  }).observe({ type: 'gc' });
+  });
 }
 
 /**

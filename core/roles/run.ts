@@ -34,6 +34,7 @@ import { collectBuffersEarly } from '../platform/buffer-collection.js';
 import { watchForLargeMemory } from '../daemon/process/large-memory.js';
 import { DaemonLifecycle } from './lifecycle.js';
 import { loadWhenNetworkIsUp } from '../daemon/process/network-wait.js';
+import { growNewSpaceUnderLoad } from '../daemon/process/new-space.js';
 import type { RunOptions } from '../daemon/process/options.js';
 import { raisePriority } from '../daemon/process/priority.js';
 import { takeProcessName } from '../daemon/process/process-name.js';
@@ -129,6 +130,7 @@ class DaemonProcess {
     // Half of the pages touched during startup are never needed again.
     native.releaseMemory();
     collectBuffersEarly();
+    growNewSpaceUnderLoad();
     const { isLatencyCritical } = call.role;
     const { plainPriority } = this.options;
     const system = { ...config.system, ...(plainPriority && { schedRr: false }) };

@@ -4,6 +4,7 @@ import { execFileSync } from '../../support/commands.js';
 import { programFile } from '../../support/program-file.js';
 
 const NEW_SPACE = fileURLToPath(new URL('new-space.ts', import.meta.url));
+const BUSY_NEW_SPACE = fileURLToPath(new URL('busy-new-space.ts', import.meta.url));
 const BUFFER_CHURN = fileURLToPath(new URL('buffer-churn.ts', import.meta.url));
 const MIB = 1024 * 1024;
 
@@ -28,6 +29,20 @@ describe("V8's memory for a daemon's new objects", function () {
 
   it('stays below that where less is asked for', () => {
     expect(sizes('--max-semi-space-size=1').started).to.be.lessThan(4 * MIB);
+  });
+
+  const busySizes = (...options: readonly string[]): number[] => {
+    const node = ['--expose-gc', ...options, ...programFile(BUSY_NEW_SPACE)];
+    const env = { ...process.env, NODE_OPTIONS: '' };
+    return JSON.parse(execFileSync(process.execPath, node, { encoding: 'utf8', env })) as number[];
+  };
+
+  it('has semispaces of 8 MiB under load, also after V8 has shrunk those of an idle daemon', () => {
+    expect(busySizes()).to.deep.equal([8, 1, 8]);
+  });
+
+  it('keeps a smaller limit under load', () => {
+    expect(busySizes('--max-semi-space-size=2')).to.deep.equal([2, 1, 2]);
   });
 
   it('frees long messages soon, and without full collections', () => {

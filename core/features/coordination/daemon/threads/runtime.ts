@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { serialize } from 'node:v8';
 import { getEnvironmentData, type Worker } from 'node:worker_threads';
 import { messageOf } from '../../../../base/errors.js';
-import { withLargerNewSpace } from '../../../../daemon/process/v8-flags.js';
+import { withLargerNewSpace } from '../../../../daemon/process/new-space.js';
 import { optionalNative } from '../../../../platform/native.js';
 import { atOrdinaryPriority } from '../../../../platform/ordinary-priority.js';
 import { packageFolder } from '../../../../platform/package-folder.js';
