@@ -11,6 +11,7 @@ import { callsCommand } from './calls/command.js';
 import { missingForJGroups } from './jgroups/jgroups-group.js';
 import { Laboratory } from './compare/laboratory.js';
 import { thisMachine } from './compare/machine.js';
+import { openaisIn } from './compare/openais-ring.js';
 import { otherBuildIn, programsIn } from './compare/other-build.js';
 import { curvePathOf, curvePictureOf, pictureOf } from './compare/picture.js';
 import {
@@ -38,6 +39,7 @@ interface Options {
   readonly quick: boolean;
   readonly normalPriority: boolean;
   readonly against?: string;
+  readonly openais?: string;
   readonly runs?: number;
   readonly otherRuns?: number;
   readonly seconds?: number;
@@ -63,6 +65,7 @@ const command = new Command('bench')
   .option('--quick', 'one short run of everything, as a smoke test', false)
   .option('--normal-priority', 'run the daemons with sched_rr: no', false)
   .option('--against <checkout>', 'also alternate with the build in another checkout, such as the last release')
+  .option('--openais <prefix>', 'where openais and Corosync 1.4 are installed, for the section openais')
   .option('--runs <n>', `runs on three nodes and udpu (default: ${DEFAULTS.mainRuns})`, wholeNumber(1, 100))
   .option('--other-runs <n>', `runs on other rings (default: ${DEFAULTS.otherRuns})`, wholeNumber(1, 100))
   .option('--seconds <s>', `flood duration; shorter on other rings (default: ${DEFAULTS.seconds})`, seconds)
@@ -75,6 +78,7 @@ const command = new Command('bench')
       'quick',
       'normalPriority',
       'against',
+      'openais',
     ]),
   )
   .option('--show <file>', 'measure nothing: show the comparison that --json wrote')
@@ -101,7 +105,7 @@ function seconds(text: string): number {
 }
 
 function settingsOf(options: Options): Settings {
-  const { only, row, runs, otherRuns, seconds, quick, against } = options;
+  const { only, row, runs, otherRuns, seconds, quick, against, openais } = options;
   const defaults = quick ? QUICK : DEFAULTS;
   return {
     sections: only ?? SECTIONS,
@@ -111,6 +115,7 @@ function settingsOf(options: Options): Settings {
     idleSeconds: defaults.idleSeconds,
     realTime: !options.normalPriority,
     ...(against !== undefined && { against: otherBuildIn(against) }),
+    ...(openais !== undefined && { openais: openaisIn(openais) }),
   };
 }
 
@@ -132,6 +137,7 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
     etcd: machine.etcd === undefined ? 'etcd-server' : undefined,
     nats: machine.nats === undefined ? 'nats-server' : undefined,
     redis: machine.redis === undefined ? 'redis-server' : undefined,
+    openais: settings.openais === undefined ? 'openais, and give its prefix to --openais' : undefined,
   };
   const steps = stepsOf(jobsOf(settings), settings.against !== undefined).flatMap((step) => {
     const needs = missing[step.system];
@@ -164,7 +170,11 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
   };
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
   try {
-    laboratory = new Laboratory(settings.realTime === true, settings.against && programsIn(settings.against.checkout));
+    laboratory = new Laboratory(
+      settings.realTime === true,
+      settings.against && programsIn(settings.against.checkout),
+      settings.openais,
+    );
     const from = performance.now();
     const repeatTime = { ms: options.quick ? 0 : REPEAT_SHARE * options.atMost * 60_000 };
     for (const [i, step] of steps.entries()) {

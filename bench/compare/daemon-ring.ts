@@ -37,7 +37,7 @@ export class DaemonRing {
   static async form(
     hosts: Hosts,
     system: System,
-    { nodes, transport, isPinned, service }: Ring,
+    { nodes, transport, isPinned, services = [] }: Ring,
     realTime: boolean,
     choraled?: string,
     parent = tmpdir(),
@@ -48,7 +48,7 @@ export class DaemonRing {
     const addressOf = (id: number): string => hosts.addressOf(id);
     const { network } = hosts;
     writeFileSync(configuration, configurationOf({ nodes, transport, addressOf, network, spinning: false, realTime }));
-    if (service !== undefined) appendFileSync(configuration, `service {\n  name: ${service}\n  ver: 0\n}\n`);
+    for (const name of services) appendFileSync(configuration, `service {\n  name: ${name}\n  ver: 0\n}\n`);
     const start = (host: number) =>
       new DaemonProcess(hosts, system, host, configuration, join(directory, `${host}`), {
         cpu: isPinned === true ? host - 1 : undefined,

@@ -107,6 +107,7 @@ const RESIDENT = figure('residentMegabytes', 'RSS MB', 'less');
 const PROPORTIONAL = figure('proportionalMegabytes', 'PSS MB', 'less');
 const TO_SERVE = figure('secondsToServe', 's until it serves', 'less');
 const TO_JOIN = figure('secondsToJoin', 's until it has joined', 'less');
+const CALLS_PER_SECOND = figure('callsPerSecond', 'calls/s', 'more');
 const CALL_FIGURES = [
   figure('callsPerSecond', '32 in flight: calls/s', 'more'),
   figure('batchRequests', 'requests', 'less'),
@@ -182,6 +183,8 @@ export function headlinesOf(work: Work): readonly Figure[] {
       return [TO_SERVE, TO_JOIN];
     case 'call':
       return CALL_FIGURES;
+    case 'C call':
+      return [CALLS_PER_SECOND];
     case 'coordination':
       return COORDINATION;
     case 'large state':
@@ -191,7 +194,7 @@ export function headlinesOf(work: Work): readonly Figure[] {
     case 'paced requests':
       return [P50];
     case 'pace':
-      return [work.rate === undefined ? figure('callsPerSecond', 'calls/s', 'more') : P50];
+      return [work.rate === undefined ? CALLS_PER_SECOND : P50];
     case 'offered':
       return work.rate < SATURATING_RATE ? [P50, P99] : [P50, P99, MESSAGES];
     case 'first pings':
@@ -213,7 +216,7 @@ export const COSTS = {
   dropped: figure('dropped', 'dropped', 'less'),
 } as const;
 
-/** The goal for a figure: a bound on the ratio of Chorale's median to Corosync's or Redis', or on Chorale's median alone. */
+/** The goal for a figure: a bound on the ratio of Chorale's median to the other system's, or on Chorale's median alone. */
 export type Goal =
   | { readonly of: 'ratio'; readonly atLeast: number }
   | { readonly of: 'ratio'; readonly atMost: number }
@@ -256,6 +259,7 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
   if (key === 'digestPercent') return below(5);
   if (work.kind === 'first pings') return { of: 'ratio', atMost: 2 };
   if (work.kind === 'request and reply') return { of: 'ratio', atMost: 1 };
+  if (work.kind === 'C call') return { of: 'ratio', atLeast: work.callers === 1 ? 1.2 : 2 };
   if (work.kind === 'call') {
     if (key === 'requests' || key === 'ringMessages') return below(MIN_COSTS[work.call][key] + 0.5);
     if (better === 'less' || !isRing(ring, SERVICE_RINGS[0])) return undefined;

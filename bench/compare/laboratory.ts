@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { callersIn } from '../calls/c-callers.js';
 import { inCheckout } from '../checkout.js';
 import { MemberGroup } from '../cpg/member-group.js';
 import { isLayout } from '../distance/layouts.js';
@@ -20,12 +21,15 @@ import { DaemonRing } from './daemon-ring.js';
 import { DistanceWorker } from './distance-work.js';
 import type { Values } from './figures.js';
 import { GroupWorker } from './group-work.js';
+import { LibraryWorker } from './library-work.js';
+import { OpenaisRing, type Openais } from './openais-ring.js';
 import type { Programs } from './other-build.js';
 import {
   COORDINATION_RING,
   CURVE_RING,
   LARGE_STATE_RING,
   DIVIDED_RING,
+  LIBRARIES_RING,
   RATES_RING,
   counterpartOn,
   groupWarmUpSeconds,
@@ -90,6 +94,7 @@ export class Laboratory {
   constructor(
     private readonly realTime: boolean,
     private readonly otherBuild?: Programs,
+    private readonly openais?: Openais,
   ) {
     this.hostsOf(1);
     const compile = (program: string, source: string): void => {
@@ -174,6 +179,13 @@ export class Laboratory {
       return new CoordinationWorker(hosts, peer, this.dataDirectory, this.realTime, programs?.coordination);
     }
     if (ring === DIVIDED_RING || peer === 'four rings') return RingsWorker.form(hosts, ring, peer === 'four rings');
+    if (ring === LIBRARIES_RING || peer === 'openais') {
+      const callers = await callersIn(this.directory);
+      if (peer !== 'openais')
+        return new LibraryWorker([callers], await DaemonRing.form(hosts, 'chorale', ring, this.realTime));
+      const program = ['env', `LD_LIBRARY_PATH=${this.openais!.prefix}/lib`, callers];
+      return new LibraryWorker(program, await OpenaisRing.form(hosts, ring.nodes, this.openais!, this.realTime));
+    }
     if (peer === 'redis') return new ServiceWorker(hosts, peer);
     if (isServicesRing(ring))
       return new ServiceWorker(hosts, ring.transport === 'udpu' ? 'udpu' : 'encrypted', this.realTime);

@@ -1,13 +1,15 @@
 import { CALLS, type Call } from '../ais/least-costs.js';
+import type { CCall } from '../calls/c-callers.js';
+import type { Load } from '../calls/row.js';
 import type { Senders } from '../cpg/member-group.js';
-import { LAYOUTS, isLayout } from '../distance/layouts.js';
+import { LAYOUTS } from '../distance/layouts.js';
 import { paceText, pacesOf, type Pace } from '../rates/paces.js';
 import type { Transport } from '../ring/cluster-config.js';
 import type { System } from '../ring/daemon-process.js';
 
 /**
  * The sections that can be selected by name. The first four use three nodes on udpu, and the others repeat them on other rings.
- * `rings` compares one ring with several, `members` measures clients in one group, `start` fresh daemons, `services` the SA Forum services, and `coordination` durable
+ * `rings` compares one ring with several, `members` measures clients in one group, `start` fresh daemons, `services` the SA Forum services, `openais` their C libraries, and `coordination` durable
  * writes, locks and failover. `large-state` has a service with a million keys. `distance` has delays between the nodes, and `rates`
  * the loads between an idle ring and a flood. `curve` has the latency at offered loads.
  */
@@ -26,6 +28,7 @@ export const SECTIONS = [
   'members',
   'start',
   'services',
+  'openais',
   'coordination',
   'large-state',
   'distance',
@@ -37,13 +40,23 @@ export type Section = (typeof SECTIONS)[number];
 export const SYSTEMS: readonly System[] = ['chorale', 'corosync'];
 
 /** The system under test: daemons with libcpg clients, if any; Chorale's daemons with `chorale/cpg` clients; another product; or another build of Chorale. */
-export type Peer = System | 'chorale/cpg' | 'jgroups' | 'etcd' | 'nats' | 'redis' | 'four rings' | 'other build';
+export type Peer =
+  | System
+  | 'chorale/cpg'
+  | 'jgroups'
+  | 'etcd'
+  | 'nats'
+  | 'redis'
+  | 'openais'
+  | 'four rings'
+  | 'other build';
 export const MEMBER_PEERS: readonly Peer[] = ['chorale/cpg', 'jgroups', 'chorale', 'corosync'];
 export const COORDINATION_PEERS: readonly Peer[] = ['chorale', 'etcd', 'nats'];
 export const RINGS_PEERS: readonly Peer[] = ['chorale', 'four rings'];
 export const SERVICE_PEERS: readonly Peer[] = ['chorale', 'redis'];
 export const PEERS: readonly Peer[] = [
   ...new Set([...MEMBER_PEERS, ...COORDINATION_PEERS, ...RINGS_PEERS, ...SERVICE_PEERS]),
+  'openais',
   'other build',
 ];
 
@@ -54,8 +67,10 @@ export interface Ring {
   readonly transport: Transport;
   /** Each node and its clients have a CPU of their own, as on separate hosts. */
   readonly isPinned?: boolean;
-  /** A plugin that the daemons load. */
-  readonly service?: string;
+  /** The plugins that the daemons load. */
+  readonly services?: readonly string[];
+  /** The only other system on this ring, if that is not simply Corosync. */
+  readonly rival?: Peer;
 }
 
 /** A workload on a ring. Sizes are in bytes. */
@@ -68,6 +83,8 @@ export type Work =
   | { readonly kind: 'first pings'; readonly size: number; readonly count: number }
   /** A client makes 32 concurrent calls to an SA Forum service, and then one at a time. */
   | { readonly kind: 'call'; readonly call: Call; readonly seconds: number; readonly warmUp: number }
+  /** C programs make one blocking call of an SA Forum library at a time. */
+  | ({ readonly kind: 'C call'; readonly call: CCall } & Load)
   /** A Node.js client writes, then takes a lock, then writes through the failure of a node. */
   | { readonly kind: 'coordination'; readonly seconds: number }
   /** A Node.js client calls a service with a million keys, through a deployment and the failure of a node. */
@@ -169,9 +186,22 @@ export const SERVICE_RINGS = [
   ring("The SA Forum's services, udpu", 3, 'udpu'),
   ring("The SA Forum's services, knet, encrypted", 3, 'sealed knet'),
 ] as const;
+export const LIBRARY_SERVICES = ['ckpt', 'evt'];
+/** On openais 1.1.4, the program fails with queue messages, and with eight callers of LCK. */
+const LIBRARY_CALLS: readonly CCall[] = [
+  'checkpoint write',
+  'checkpoint read',
+  'section, created and deleted',
+  'event',
+];
+export const LIBRARIES_RING: Ring = {
+  ...ring("The SA Forum's C libraries, 3 nodes, udpu, 100 B", 3, 'udpu'),
+  services: LIBRARY_SERVICES.map((name) => `chorale/${name}`),
+  rival: 'openais',
+};
 export const COORDINATION_RING = ring('Coordination, 3 nodes, values of 100 B', 3, 'udpu');
 export const LARGE_STATE_RING = ring('A deployed service with a million keys, 3 nodes, values of 100 B', 3, 'udpu');
-export const RATES_RING: Ring = { ...ring('Rates, 3 nodes, udpu, 100 B', 3, 'udpu'), service: 'chorale/ckpt' };
+export const RATES_RING: Ring = { ...ring('Rates, 3 nodes, udpu, 100 B', 3, 'udpu'), services: ['chorale/ckpt'] };
 export const CURVE_RING = ring('Latency at offered loads, 3 nodes, knet, encrypted, 200 B', 3, 'sealed knet');
 export const CURVE = {
   size: 200,
@@ -263,6 +293,13 @@ export function planOf(options: PlanOptions): Job[] {
   const calls = CALLS.map((call): Work => ({ kind: 'call', call, seconds: Math.ceil(shorter), warmUp }));
   add('services', SERVICE_RINGS[0], mainRuns, ...calls);
   add('services', SERVICE_RINGS[1], otherRuns, ...calls);
+  for (const call of LIBRARY_CALLS) {
+    // Eight programs come first, because they warm up the daemons sooner than one.
+    for (const callers of [8, 1]) {
+      const load = { bytes: 100, callers, warmUpSeconds: callers === 1 ? seconds / 4 : seconds, seconds: shorter };
+      add('openais', LIBRARIES_RING, mainRuns, { kind: 'C call', call, ...load });
+    }
+  }
   add('coordination', COORDINATION_RING, mainRuns, { kind: 'coordination', seconds: seconds * LOAD_LONGER });
   add('large-state', LARGE_STATE_RING, otherRuns, { kind: 'large state', seconds: seconds * LOAD_LONGER });
   for (const layout of LAYOUTS) {
@@ -284,6 +321,8 @@ export function planOf(options: PlanOptions): Job[] {
 export function counterpartOn(on: Ring): 'chorale' | 'chorale/cpg' | undefined {
   // The program for the SA Forum calls has no warm-up in 0.4.0, and a step on the divided ring takes minutes.
   if (isServicesRing(on) || on === DIVIDED_RING) return undefined;
+  // The C programs use this build's libraries.
+  if (on === LIBRARIES_RING) return undefined;
   // No earlier release holds a million keys.
   if (on === LARGE_STATE_RING) return undefined;
   return isMembersRing(on) ? 'chorale/cpg' : 'chorale';
@@ -291,7 +330,7 @@ export function counterpartOn(on: Ring): 'chorale' | 'chorale/cpg' | undefined {
 
 /** The peers that alternate on a ring. */
 export function peersOf(on: Ring): readonly Peer[] {
-  if (isLayout(on)) return ['chorale', on.rival];
+  if (on.rival !== undefined) return ['chorale', on.rival];
   if (on === COORDINATION_RING) return COORDINATION_PEERS;
   if (on === LARGE_STATE_RING || on === RATES_RING) return ['chorale'];
   if (on === DIVIDED_RING) return RINGS_PEERS;
@@ -309,7 +348,16 @@ export const isMembersRing = (on: Ring): boolean => (MEMBER_RINGS as readonly Ri
 export const isServicesRing = (on: Ring): boolean => (SERVICE_RINGS as readonly Ring[]).includes(on);
 
 /** Workloads that measure fresh daemons or start their own. */
-const COLD: readonly Work['kind'][] = ['idle', 'start', 'first pings', 'load', 'call', 'coordination', 'large state'];
+const COLD: readonly Work['kind'][] = [
+  'idle',
+  'start',
+  'first pings',
+  'load',
+  'call',
+  'C call',
+  'coordination',
+  'large state',
+];
 const needsOwnRing = (work: Work): boolean => work.kind === 'load' || (work.kind === 'offered' && work.isFresh);
 export const needsWarmUp = (work: Work): boolean => !COLD.includes(work.kind) && !needsOwnRing(work);
 
@@ -325,6 +373,7 @@ const ORDER: readonly Work['kind'][] = [
   'mixed flood',
   'mixed ping',
   'call',
+  'C call',
   'coordination',
   'large state',
   'paced map',
@@ -382,6 +431,8 @@ function secondsOfWork(work: Work): number {
       return 2;
     case 'call':
       return 2 + work.warmUp + 4 * work.seconds;
+    case 'C call':
+      return work.warmUpSeconds + work.seconds;
     case 'coordination':
       return 2 + 9 * work.seconds;
     case 'large state':
@@ -420,6 +471,8 @@ export function nameOf(work: Work): string {
       return work.kind;
     case 'call':
       return work.call;
+    case 'C call':
+      return `${work.call}, ${work.callers === 1 ? 'one program' : `${work.callers} programs`}`;
     case 'paced map':
       return `${work.rate} calls/s on each node${work.cpgRate ? `, beside ${work.cpgRate} CPG messages/s` : ''}`;
     case 'paced requests':

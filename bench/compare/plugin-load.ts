@@ -18,8 +18,8 @@ interface PluginLoad {
 /** A load from examples/throughput in complete daemons, as a user's plugin would make it. */
 export async function runPluginLoad(hosts: Hosts, on: Ring, load: PluginLoad): Promise<Values> {
   const { warmUp, seconds } = load;
-  const service = inCheckout('dist/examples/throughput/index.js');
-  const ring = await DaemonRing.form(hosts, 'chorale', { ...on, service }, false, load.choraled);
+  const services = [inCheckout('dist/examples/throughput/index.js')];
+  const ring = await DaemonRing.form(hosts, 'chorale', { ...on, services }, false, load.choraled);
   try {
     load.onFormed(ring.daemons.map(({ pid }) => pid));
     const timeout = 1000 * Math.ceil(TIMEOUT_SECONDS + warmUp + seconds);

@@ -1,6 +1,7 @@
 import { renameSync, readFileSync, writeFileSync } from 'node:fs';
 import { rounded } from '../ring/result.js';
 import type { Machine } from './machine.js';
+import type { Openais } from './openais-ring.js';
 import type { OtherBuild } from './other-build.js';
 import { planOf, type Job, type PlanOptions, type Section } from './plan.js';
 import { costsOf, rowsOf, type CostRow, type Measurement, type Row } from './results.js';
@@ -11,6 +12,7 @@ export type Settings = Omit<PlanOptions, 'sections'> & {
   /** The daemons run at their default priority. */
   readonly realTime?: boolean;
   readonly against?: OtherBuild;
+  readonly openais?: Openais;
 };
 
 /** A comparison: its settings, measurements and derived results. */

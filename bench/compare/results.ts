@@ -1,4 +1,3 @@
-import { isLayout } from '../distance/layouts.js';
 import { median } from '../ring/result.js';
 import {
   COORDINATION_GOALS,
@@ -56,7 +55,7 @@ export interface Row {
   readonly figure: string;
   readonly better: Figure['better'];
   readonly systems: BySystem;
-  /** Chorale's median over Corosync's or Redis', or that of four rings over that of one. */
+  /** Chorale's median over the other system's, or that of four rings over that of one. */
   readonly ratio?: number;
   readonly goal: string;
   /** Absent without a goal or without a measurement. */
@@ -112,7 +111,7 @@ export function rowsOf(jobs: readonly Job[], measurements: readonly Measurement[
 
 function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): Row {
   const systems = bySystem(measurements, figure.key);
-  const other = isLayout(job.ring) ? job.ring.rival : job.work.kind === 'call' ? 'redis' : 'corosync';
+  const other = job.ring.rival ?? (job.work.kind === 'call' ? 'redis' : 'corosync');
   const [ours, theirs] =
     job.ring === DIVIDED_RING ? (['four rings', 'chorale'] as const) : (['chorale', other] as const);
   const ratio = ratioOf(systems[ours], systems[theirs]);

@@ -7,6 +7,7 @@ import {
   COORDINATION_RING,
   LARGE_STATE_RING,
   DIVIDED_RING,
+  LIBRARIES_RING,
   MEMBER_PEERS,
   MEMBER_RINGS,
   MEMBERS_SHORTER,
@@ -31,6 +32,7 @@ const PEER_NAMES: Readonly<Record<Peer, string>> = {
   etcd: 'etcd',
   nats: 'NATS',
   redis: 'Redis',
+  openais: 'openais',
   'four rings': 'four rings',
   'other build': 'the other build',
   chorale: 'libcpg on Chorale',
@@ -88,6 +90,11 @@ function preface({ machine, settings, scheduling, startedAt, measurements }: Rep
     `floods of ${short(seconds)} s, ${counted(mainRuns)}, on three nodes and udpu, of ${short((seconds * 2) / 3)} s, ${counted(otherRuns)}, elsewhere; idle nodes for ${idleSeconds} s.`,
     ...(settings.sections.includes('members') ? [membersPreface(machine.jgroups, settings)] : []),
     ...(settings.sections.includes('services') ? [servicesPreface(machine)] : []),
+    ...(settings.openais
+      ? [
+          `C libraries: the same program on the second node, with the libraries of Chorale or of openais ${settings.openais.version}.`,
+        ]
+      : []),
     ...(settings.sections.includes('coordination') ? [coordinationPreface(machine, settings)] : []),
     ...stolenPreface(measurements),
   ];
@@ -165,9 +172,9 @@ function otherBuildTable({ machine, settings: { against }, rows }: Report): Cell
 }
 
 function headlineCells(rows: readonly Row[]): Omit<Cells, 'title'> {
-  const rival = LAYOUTS.find(({ name }) => name === rows[0]!.ring)?.rival ?? 'corosync';
+  const rival = [...LAYOUTS, LIBRARIES_RING].find(({ name }) => name === rows[0]!.ring)?.rival ?? 'corosync';
   return {
-    head: ['work', '', 'Chorale', rival === 'etcd' ? 'etcd' : 'Corosync', 'ratio', 'goal', 'met'],
+    head: ['work', '', 'Chorale', rival === 'corosync' ? 'Corosync' : PEER_NAMES[rival], 'ratio', 'goal', 'met'],
     rows: rows.map((row) => {
       const { work, figure, systems } = row;
       return [work, figure, spreadText(systems.chorale), spreadText(systems[rival]), ...goalCells(row)];

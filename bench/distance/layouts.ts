@@ -32,4 +32,4 @@ export const LAYOUTS: readonly Layout[] = [
   { name: '8 nodes, no delay, udpu', nodes: 8, transport: 'udpu', rival: 'corosync', goals: { microsecondsP50: 1 } },
 ];
 
-export const isLayout = (ring: Ring): ring is Layout => 'rival' in ring;
+export const isLayout = (ring: Ring): ring is Layout => 'goals' in ring;

@@ -23,6 +23,8 @@ export interface DaemonPlacement {
   readonly cpu?: number | undefined;
   /** The path of another build's choraled.js. */
   readonly choraled?: string | undefined;
+  /** The shell commands that start a daemon with another command line. */
+  readonly script?: readonly string[];
 }
 
 /** A daemon on a host, Chorale's or Debian's corosync, with a /run and a state directory of its own. */
@@ -38,7 +40,7 @@ export class DaemonProcess {
     readonly host: number,
     configuration: string,
     directory: string,
-    { cpu, choraled = CHORALED }: DaemonPlacement = {},
+    { cpu, choraled = CHORALED, script: start }: DaemonPlacement = {},
   ) {
     this.pinning = cpu === undefined ? [] : ['taskset', '-c', `${cpu}`];
     const runDirectory = join(directory, 'run');
@@ -54,7 +56,7 @@ export class DaemonProcess {
       'mount -t tmpfs tmpfs /dev/shm',
       // A system service lacks this variable, with which Node.js would read every certificate at start-up.
       'unset NODE_EXTRA_CA_CERTS',
-      `exec ${program} -f -c ${configuration}`,
+      ...(start ?? [`exec ${program} -f -c ${configuration}`]),
     ].join('\n');
     const command = [...this.pinning, 'unshare', '-m', '--uts', 'bash', '--norc', '-ec', script];
     this.child = hosts.spawn(host, command, ['ignore', 'pipe', 'pipe']);
@@ -91,13 +93,17 @@ export class DaemonProcess {
   }
 
   /** Waits until the node is on a ring of `count` nodes and accepts clients. */
-  async onRingOf(count: number): Promise<void> {
+  onRingOf(count: number): Promise<void> {
+    const isComplete = (text: string): boolean =>
+      new RegExp(`^Nodes:\\s+${count}$`, 'm').test(text) && /^Quorate:\s+Yes$/m.test(text);
+    return this.formed(count, ['corosync-quorumtool', '-s'], isComplete);
+  }
+
+  /** Repeats `command` until its output shows a ring of `count` nodes. */
+  async formed(count: number, command: readonly string[], isComplete: (text: string) => boolean): Promise<void> {
     const deadline = performance.now() + FORMING_MS + count * FORMING_NODE_MS;
     for (;;) {
-      const text = await this.exec('corosync-quorumtool', '-s').catch(
-        (error: { stdout?: string }) => error.stdout ?? '',
-      );
-      if (new RegExp(`^Nodes:\\s+${count}$`, 'm').test(text) && /^Quorate:\s+Yes$/m.test(text)) return;
+      if (isComplete(await this.exec(...command).catch((error: { stdout?: string }) => error.stdout ?? ''))) return;
       if (this.ended || performance.now() > deadline) {
         throw new Error(`${this.system} on host ${this.host} formed no ring of ${count}:\n${this.tail}`);
       }

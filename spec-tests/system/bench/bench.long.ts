@@ -95,6 +95,16 @@ describe('npm run bench @alone', function () {
     expectNothingLeft();
   }).timeout(600_000);
 
+  it('measures the C libraries, and says what it needs for openais', async () => {
+    const { child, said } = start('--only', 'openais', '--quick');
+    const [code] = (await once(child, 'close')) as [number];
+    expect(code, said.progress).to.equal(0);
+    const { rows } = JSON.parse(readFileSync(json, 'utf8')) as Report;
+    expect(rows.map(({ systems }) => systems.chorale!.median > 0)).to.deep.equal(Array<boolean>(8).fill(true));
+    expect(said.out).to.include('openais was not measured');
+    expectNothingLeft();
+  });
+
   for (const row of ['offered loads', 'from a plugin']) {
     it(`measures both systems in the rows with "${row}"`, async () => {
       const { child, said } = start('--row', row, '--quick');
