@@ -9,10 +9,10 @@ function size(): number {
   return Math.round((space.space_used_size + space.space_available_size) / 2 ** 20);
 }
 
-/** Allocates 320 MB, of which nothing survives. */
+/** Allocates 800 MB, of which nothing survives. That outlasts the longer intervals after failed attempts. */
 async function sizeUnderLoad(): Promise<number> {
   const last: number[][] = [];
-  for (let turn = 0; turn < 400; turn++) {
+  for (let turn = 0; turn < 1000; turn++) {
     for (let list = 0; list < 100; list++) last[0] = new Array<number>(1000).fill(list);
     await nextTurn();
   }
