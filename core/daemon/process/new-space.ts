@@ -67,7 +67,9 @@ export function withLargerNewSpace(create: () => Worker): Worker {
 /** V8 has no call for this, but grows the space once more bytes have survived than it holds. */
 function growTo(megabytes: number): void {
   const kept: number[][] = [];
-  while (!hasSize(megabytes) && kept.length < LISTS) kept.push(new Array<number>(LIST_LENGTH).fill(0));
+  const list = new Array<number>(LIST_LENGTH).fill(0);
+  // V8 would learn that the results of a constructor here survive, and allocate them in the old space. It does not track copies.
+  while (!hasSize(megabytes) && kept.length < LISTS) kept.push(list.slice());
 }
 
 function stopGrowth(): void {
