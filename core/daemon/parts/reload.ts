@@ -54,7 +54,7 @@ export const reloadPart = definePart('reload', {
 export interface FileExchange {
   /** Rejects unless this node can run the file and store it. */
   accept(file: string): Promise<{ config: ClusterConfig; text: string; install(): Promise<void> }>;
-  /** Undefined if the file has been edited, or may not be sent. */
+  /** The file that was last loaded, whatever is stored now. Undefined if it may not be sent. */
   fileInUse(): Promise<string | undefined>;
 }
 

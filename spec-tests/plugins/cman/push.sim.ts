@@ -207,27 +207,48 @@ describe('a pushed cluster.conf', () => {
     await expectEverywhere(fileOf(2), 2);
   });
 
+  it('reaches that node although the members have edited their files since', async () => {
+    await form();
+    cluster.partition([1, 2], [3]);
+    await cluster.formed(1, 2);
+    await cluster.settled(push(fileOf(2, 'zwölf'), { allowDown: true }));
+    for (const id of [1, 2]) cluster.machine(id).configuration = fileOf(3, 'draft');
+    cluster.partition();
+    await cluster.formed(1, 2, 3);
+    await cluster.run(5000);
+    expect(
+      cluster.nodeIds.map((id) => [cluster.machine(id).configuration, versionOf(id), isQuorate(id)]),
+    ).to.deep.equal([
+      [fileOf(3, 'draft'), 2, true],
+      [fileOf(3, 'draft'), 2, true],
+      [fileOf(2, 'zwölf'), 2, true],
+    ]);
+  });
+
   it('keeps that node without quorum if it cannot be fetched, until the operator copies it', async () => {
     const open = (version: number, alias = ''): string => fileOf(version, alias, '<totem token="1000"/>');
     await form(open(1));
     await cutOffWithDraft(open(2, 'draft'), open(2));
     expect([versionOf(3), isQuorate(3)]).to.deep.equal([1, false]);
+    expect(warningsOn(3).join()).to.include('has version 2 of cluster.conf, so this node has no quorum with version 1');
     cluster.machine(3).configuration = open(2);
     await cluster.run(1000);
     await expectEverywhere(open(2), 2);
+    expect(warningsOn(3)).to.deep.equal([]);
   });
 
-  it('is loaded without a reload if the majority would otherwise wait for the lost file of a cut-off node', async () => {
-    await form();
+  it('is loaded without a reload if the majority would otherwise wait for a file that a cut-off node cannot send', async () => {
+    const open = (version: number): string => fileOf(version, '', '<totem token="1000"/>');
+    await form(open(1));
     cluster.partition([1, 2], [3]);
     await cluster.formed(3);
-    cluster.machine(3).configuration = fileOf(2);
+    cluster.machine(3).configuration = open(2);
     await cluster.settled(cluster.daemon(3).reload());
-    for (const id of cluster.nodeIds) cluster.machine(id).configuration = fileOf(3);
+    for (const id of cluster.nodeIds) cluster.machine(id).configuration = open(3);
     cluster.partition();
     await cluster.formed(1, 2, 3);
     await cluster.run(15_000);
-    await expectEverywhere(fileOf(3), 3);
+    await expectEverywhere(open(3), 3);
   });
 
   it('is neither sent nor fetched over a ring that anyone can read and forge', async () => {

@@ -105,10 +105,14 @@ class Distribution implements FileExchange {
   }
 
   async fileInUse(): Promise<string | undefined> {
-    const bytes = await this.file.read().catch(() => undefined);
-    const text = bytes && decodeConfig(bytes);
-    const isSendable = text !== undefined && text === this.uses.reloader.loadedText && !this.objectionTo(text);
-    return isSendable ? bytes!.toString('base64') : undefined;
+    const text = this.uses.reloader.loadedText;
+    if (text === undefined || this.directory !== undefined || this.objectionTo(text) !== undefined) return undefined;
+    // The stored file keeps the operator's encoding, but may have been edited since it was loaded.
+    const stored = await this.file
+      .read()
+      .then((bytes) => (decodeConfig(bytes) === text ? bytes : undefined))
+      .catch(() => undefined);
+    return (stored ?? Buffer.from(text)).toString('base64');
   }
 
   private get version(): number {
