@@ -226,7 +226,12 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   /** @internal */
   get conditions(): Condition[] {
     const nodes = this.membership.differing.map(({ name }) => name).join(', ');
-    return nodes === '' ? [] : [CMAN.raise('cman-config-differs', { version: this.configuration.version, nodes })];
+    const { version } = this.configuration;
+    const wanted = this.catchUp.unavailableVersion;
+    return [
+      ...(wanted === undefined ? [] : [CMAN.raise('cman-config-behind', { wanted, version })]),
+      ...(nodes === '' ? [] : [CMAN.raise('cman-config-differs', { version, nodes })]),
+    ];
   }
 
   /** Undefined on a node without a quorum disk. */

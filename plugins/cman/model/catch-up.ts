@@ -41,6 +41,11 @@ export class CatchUp {
     return this.dependencies.inUse().version < this.wanted.version;
   }
 
+  /** The version that this node needs, once it has failed to get it. The first attempt only asks for the file. */
+  get unavailableVersion(): number | undefined {
+    return this.isBehind && this.wanted.attempts > 1 ? this.wanted.version : undefined;
+  }
+
   /** A member runs a newer version than this node. */
   seen({ id, configuration: { version, digest } }: CmanNode): void {
     if (version > this.wanted.version) this.wanted = { version, holders: new Map(), attempts: 0 };

@@ -22,6 +22,9 @@ const HISTORIES = {
     'no_provider 2 none amf 5000 4272 whole file=openais: deploy 2 223, stop 1 5, stop 2 6000',
   'a node reloads a cluster.conf while it is cut off, and the others have a later file':
     'majority 5 none amf 5000 32630 whole file=cman alone: cut 3 settle, kill 2 13878, outage 1 383, heal 1 244, push 3 5, push 5 10, heal 3 1911',
+  'a node has missed one reload of a cluster.conf, and the next fails':
+    'majority 3 fabric rgmanager 20 42022 whole file=cman: deploy 1 7, deploy 3 636, reload 1 2617, cut 1 10000, stop 3 4249, reload 1 16, ' +
+    'start 3 356, reload 2 3, heal 1 10000',
   'a fence device fails between the "off" and the "on" of a reboot':
     'two_node 2 reboot amf 20 8643 whole file=pcs: push 1 1310, fence 1 2755, break 1 10000',
 };

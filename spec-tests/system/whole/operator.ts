@@ -3,6 +3,7 @@ import type { MachineCluster } from '../../../core/sdk/testing/configured/cluste
 import type { SimDaemon } from '../../../core/sdk/testing/configured/daemon.js';
 import { addService } from '../../../plugins/amf/cli/service.js';
 import { CmanClient } from '../../../plugins/cman/client.js';
+import type { CmanEngine } from '../../../plugins/cman/engine.js';
 import type { Setting } from '../../plugins/fence/search/history.js';
 import { AmfFileOperator, AmfOperator, SECOND } from './amf-operator.js';
 import { isExposed, kindOf } from './configuration.js';
@@ -25,9 +26,12 @@ export interface Operator {
   daemonStarted?(daemon: SimDaemon): void;
   /** A daemon has exited. Returns whether the manual has a cause for that, and follows its remedy on the running nodes. */
   remedyExit?(exited: SimDaemon, running: readonly SimDaemon[]): boolean;
+  repeatFailedReload?(running: readonly SimDaemon[]): void;
   /** The remedies in progress. The daemon that has exited is started only after them. */
   readonly remedies?: number;
 }
+
+const versionOf = ({ config }: SimDaemon): number => Number(config.totem.configVersion);
 
 export function operatorOf(setting: Setting, cluster: MachineCluster): Operator {
   const kind = kindOf(setting);
@@ -186,7 +190,6 @@ class CmanOperator implements Operator {
    * That excuses no exit of a member, and none beside a member that has the version already.
    */
   remedyExit(exited: SimDaemon, running: readonly SimDaemon[]): boolean {
-    const versionOf = ({ config }: SimDaemon): number => Number(config.totem.configVersion);
     const { exit } = exited;
     if (!exit?.reason.startsWith(`this node has version ${versionOf(exited)} of the configuration`)) return false;
     const wasMember = (daemon: SimDaemon): boolean =>
@@ -196,6 +199,18 @@ class CmanOperator implements Operator {
       return false;
     for (const daemon of running) if (versionOf(daemon) < this.version) void this.reloadAfterExit(daemon);
     return true;
+  }
+
+  /**
+   * A ring without a key carries no file. So a node that has missed one reload waits for the operator if the next has failed, because
+   * its disk then has a later version than any node runs.
+   */
+  repeatFailedReload(running: readonly SimDaemon[]): void {
+    const isBehind = ({ node }: SimDaemon): boolean =>
+      (node.host.service('cman')!.engine as CmanEngine).conditions.some(({ code }) => code === 'cman-config-behind');
+    if (!running.some(isBehind) || running.some((daemon) => versionOf(daemon) === this.version)) return;
+    const member = running.find((daemon) => !isBehind(daemon));
+    member?.reload({ force: true }).catch(() => undefined);
   }
 
   /** The exit can interrupt the first reload, whose error then says "try again". */

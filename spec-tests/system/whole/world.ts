@@ -171,6 +171,10 @@ export class WholeWorld extends World<WholeHost> {
     this.host(id).machine.after(LOADING_MS, accept);
   }
 
+  override repeatFailedReload(): void {
+    this.operator.repeatFailedReload?.(this.hosts.flatMap(({ process }) => (process?.isRunning ? process : [])));
+  }
+
   override hasOnlyNewDisks(ring: readonly Host[]): boolean {
     return ring.every(({ hasNewDisk }) => hasNewDisk);
   }

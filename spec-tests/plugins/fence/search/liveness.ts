@@ -34,6 +34,7 @@ export async function settle(world: World, checker: Checker): Promise<void> {
     if (unserved.length > 0) unservedMs += POLL_MS;
     if (unservedMs >= RETURN_MS - OPERATOR_MS)
       return checker.violate(Property.WORK_RETURNS, `${unserved.join(', ')}; ${world.describe()}`);
+    if (unserved.length > 0 && unservedMs >= OPERATOR_MS) world.repeatFailedReload?.();
     if (isOwed && owedMs >= OPERATOR_MS && unserved.length === 0) followStatus(world);
     const before = state;
     state = world.describe();

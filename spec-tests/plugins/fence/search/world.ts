@@ -111,6 +111,9 @@ export class World<H extends Host = Host> {
   /** The operator runs each `accept-loss` that the status of this host names. */
   acceptLosses?(on: Host): void;
 
+  /** The operator repeats a reload that has failed, if the status of a node asks for that. */
+  repeatFailedReload?(): void;
+
   /** Such a ring may lack the applications, so the operator brings the other hosts back instead of accepting their loss. */
   hasOnlyNewDisks?(ring: readonly Host[]): boolean;
 
