@@ -47,6 +47,8 @@ export class FloodPauses {
     }
     const before = mostUnread(senders);
     if (isRingFull || before >= ENOUGH_REQUESTS) return;
+    // A client that waits for its answers has at most one unread request.
+    if (before >= FLOOD_REQUESTS) this.toSkip = Math.min(this.toSkip, TRIAL_INTERVAL.min);
     if (this.pausesLeft === 0 && this.toSkip-- > 0) return;
     const isBusy = this.cpus.areAllBusy();
     if (isBusy) this.cpus.yieldFor(this.pausesLeft > 0 ? PAUSE_MS : TRIAL_MS);

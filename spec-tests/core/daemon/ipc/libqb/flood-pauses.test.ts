@@ -58,6 +58,13 @@ describe('pauses of a daemon with real-time priority (core/totem/performance.md)
     expect(machine.pausesIn(20_000)).to.be.above(15_000);
   });
 
+  it('begin soon when a client that has waited for answers sends several requests at once', () => {
+    const machine = new Machine(1);
+    machine.pausesIn(100_000);
+    [machine.unread, machine.sends] = [2, 100];
+    expect(machine.pausesIn(1000)).to.be.above(700);
+  });
+
   it('resume soon in a flood that has paused, however long its client had waited for answers before', () => {
     const machine = new Machine(1);
     machine.pausesIn(100_000);
