@@ -5,7 +5,7 @@ export const CMAN = defineConditions({
     severity: 'warning',
     text: 'the cluster has version {wanted} of cluster.conf, so this node has no quorum with version {version}: copy that file here, or give all nodes a later one and run "chorale reload"',
     notes:
-      'The node has missed a reload, and [cannot fetch the file](compatibility/cluster-conf.md#a-new-version). That needs a key or `secauth="off"`.',
+      'The node has missed a reload, and [cannot fetch the file](compatibility/cluster-conf.md#a-new-version). That needs a key or `secauth="off"`, and a member whose stored file is valid.',
   },
   'cman-config-differs': {
     severity: 'warning',

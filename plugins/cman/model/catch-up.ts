@@ -92,7 +92,8 @@ export class CatchUp {
   private mayLoad({ version, digest, refusal }: Candidate, isFetched: boolean): boolean {
     // A reload of all members may have come during the read.
     if (!this.isBehind) return false;
-    if (isFetched) return refusal === undefined && version >= this.wanted.version;
+    // A member whose file was edited during its reload can send that draft, but announces only the version that it runs.
+    if (isFetched) return refusal === undefined && version === this.wanted.version;
     if (this.wouldStopCluster) return version >= this.wanted.version;
     const announced = [...this.wanted.holders.values()].filter((one) => one !== '');
     const isDraft = announced.length > 0 && announced.every((one) => digestsDiffer(one, digest));

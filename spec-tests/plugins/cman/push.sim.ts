@@ -225,6 +225,34 @@ describe('a pushed cluster.conf', () => {
     ]);
   });
 
+  it('is not fetched if it is too large to be pushed', async () => {
+    await form();
+    await cutOffWithDraft(fileOf(1), fileOf(2).replace('A comment', 'x'.repeat(400_000)));
+    expect(cluster.nodeIds.map((id) => [versionOf(id), isQuorate(id)])).to.deep.equal([
+      [2, true],
+      [2, true],
+      [1, false],
+    ]);
+    expect(warningsOn(3).join()).to.include('copy that file here');
+  });
+
+  it('is not fetched in a later version from a member whose file was edited during its reload', async () => {
+    await form();
+    cluster.partition([1, 2], [3]);
+    await cluster.formed(1, 2);
+    for (const id of [1, 2]) cluster.machine(id).configuration = fileOf(2);
+    const reloaded = cluster.daemon(1).reload();
+    // Node 1 has read its file by then.
+    await cluster.run(0.1);
+    cluster.machine(1).configuration = fileOf(3, 'draft');
+    expect(versionOf(1)).to.equal(1);
+    await cluster.settled(reloaded);
+    cluster.partition();
+    await cluster.formed(1, 2, 3);
+    await cluster.run(15_000);
+    expect(cluster.nodeIds.map((id) => [versionOf(id), isQuorate(id)])).to.deep.equal(Array(3).fill([2, true]));
+  });
+
   it('keeps that node without quorum if it cannot be fetched, until the operator copies it', async () => {
     const open = (version: number, alias = ''): string => fileOf(version, alias, '<totem token="1000"/>');
     await form(open(1));

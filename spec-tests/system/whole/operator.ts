@@ -135,6 +135,8 @@ class CmanOperator implements Operator {
   private static readonly SERVICE = `<service name="${SECOND}"><script name="${SECOND}" file="/etc/init.d/${SECOND}"/></service>`;
   remedies = 0;
   private version = 1;
+  /** The version whose reload was last repeated. One repetition must suffice. */
+  private repeated = 0;
   /** The sequence number of the first ring on which a daemon was a member of the cluster beside others. */
   private readonly joinedAt = new WeakMap<SimDaemon, number>();
   /** The ring on which a daemon was last reloaded after an exit. Other nodes may have begun their stop before that. */
@@ -208,9 +210,12 @@ class CmanOperator implements Operator {
   repeatFailedReload(running: readonly SimDaemon[]): void {
     const isBehind = ({ node }: SimDaemon): boolean =>
       (node.host.service('cman')!.engine as CmanEngine).conditions.some(({ code }) => code === 'cman-config-behind');
-    if (!running.some(isBehind) || running.some((daemon) => versionOf(daemon) === this.version)) return;
-    const member = running.find((daemon) => !isBehind(daemon));
-    member?.reload({ force: true }).catch(() => undefined);
+    const ahead = running.filter((daemon) => !isBehind(daemon));
+    // A majority that is behind loads its files by itself.
+    if (ahead.length === running.length || 2 * ahead.length < running.length) return;
+    if (this.repeated === this.version || running.some((daemon) => versionOf(daemon) === this.version)) return;
+    this.repeated = this.version;
+    ahead[0]!.reload({ force: true }).catch(() => undefined);
   }
 
   /** The exit can interrupt the first reload, whose error then says "try again". */

@@ -106,13 +106,15 @@ class Distribution implements FileExchange {
 
   async fileInUse(): Promise<string | undefined> {
     const text = this.uses.reloader.loadedText;
-    if (text === undefined || this.directory !== undefined || this.objectionTo(text) !== undefined) return undefined;
+    // Any other source has its own protection, and each node reads that itself.
+    if (text === undefined || !isAbsolute(this.daemon.config.file) || this.objectionTo(text)) return undefined;
     // The stored file keeps the operator's encoding, but may have been edited since it was loaded.
     const stored = await this.file
       .read()
       .then((bytes) => (decodeConfig(bytes) === text ? bytes : undefined))
       .catch(() => undefined);
-    return (stored ?? Buffer.from(text)).toString('base64');
+    const bytes = stored ?? Buffer.from(text);
+    return bytes.length > MAX_MANAGED_BYTES ? undefined : bytes.toString('base64');
   }
 
   private get version(): number {
