@@ -186,7 +186,8 @@ export const SERVICE_RINGS = [
   ring("The SA Forum's services, udpu", 3, 'udpu'),
   ring("The SA Forum's services, knet, encrypted", 3, 'sealed knet'),
 ] as const;
-export const LIBRARY_SERVICES = ['ckpt', 'evt'];
+/** openais's EVT needs its CLM. */
+export const LIBRARY_SERVICES = ['clm', 'ckpt', 'evt'];
 /** On openais 1.1.4, the program fails with queue messages, and with eight callers of LCK. */
 const LIBRARY_CALLS: readonly CCall[] = [
   'checkpoint write',
