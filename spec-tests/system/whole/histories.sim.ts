@@ -25,6 +25,11 @@ const HISTORIES = {
   'a node has missed one reload of a cluster.conf, and the next fails':
     'majority 3 fabric rgmanager 20 42022 whole file=cman: deploy 1 7, deploy 3 636, reload 1 2617, cut 1 10000, stop 3 4249, reload 1 16, ' +
     'start 3 356, reload 2 3, heal 1 10000',
+  'half of a pair that has served alone is cut off again before its peer has caught up':
+    'ffsplit 2 reboot amf 5000 43189 leases whole file=init: push 2 1098, loss 1 2, cut 2 9259, heal 2 2400, loss 1 3000, push 1 ' +
+    '6, break 1 321, cut 1 10000, outage 1 2590, deploy 1 818, heal 1 5, kill 1 3683, break 1 10000, remove 1 200, cut 2 10000, ' +
+    'remove 2 271, heal 1 2021, remove 1 10000, start 1 57, push 2 23, stop 2 1844, heal 2 1428, remove 2 2347, start 2 2, add 1 ' +
+    '322, split 2 11421, ack 2 5, deploy 1 14344, split 1 33, remove 1 2596, heal 2 settle',
   'a fence device fails between the "off" and the "on" of a reboot':
     'two_node 2 reboot amf 20 8643 whole file=pcs: push 1 1310, fence 1 2755, break 1 10000',
 };

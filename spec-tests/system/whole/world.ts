@@ -222,7 +222,7 @@ export class WholeWorld extends World<WholeHost> {
 /** A host whose daemon boots from its file, and runs installed agents through the process helper. */
 class WholeHost extends Host {
   process: SimDaemon | undefined;
-  /** It has last served on a ring of its own. */
+  /** It has served on a ring of its own, and its peer has not caught up since. */
   hasGoneOnAlone = false;
   /** It then had a proof that the other half of its pair had stopped, so it can also start alone. */
   knowsPeerIsOff = false;
@@ -243,9 +243,18 @@ class WholeHost extends Host {
     this.machine.install(PROGRAM, () => this.checkProgram());
   }
 
+  private get servesWithPeer(): boolean {
+    const node = this.daemon?.node;
+    if (node?.members.length !== 2 || !node.authority.mayDecide) return false;
+    return node.host.services.every(
+      ({ durability }) => durability === undefined || durability.status.state === 'serving',
+    );
+  }
+
   /** Each durable service has its own epochs, so one may have a proof that the node's authority lacks. */
   noteLoneService(): void {
     const node = this.daemon?.node;
+    if (this.world.hosts.every((host) => host.servesWithPeer)) this.hasGoneOnAlone = false;
     if (this.hasGoneOnAlone || node?.members.length !== 1) return;
     this.hasGoneOnAlone = node.host.services.some(({ durability }) => durability?.status.state === 'serving');
   }
@@ -305,11 +314,13 @@ class WholeHost extends Host {
       // Without a provider, only the authority reports such a loss.
       clients.effects.noteFaults();
       if (!node.authority.mayDecide) return;
-      this.hasGoneOnAlone = node.members.length === 1;
+      const isAlone = node.members.length === 1;
+      // A pair decides together before its peer has fetched the changes, so only `noteLoneService` can tell when that is done.
+      this.hasGoneOnAlone = isAlone || (this.hasGoneOnAlone && this.world.hosts.length === 2);
       this.hasStoppedWithPeer &&= daemon.isStopping;
       // The proof outlasts a restart, although the new daemon does not list it.
       this.knowsPeerIsOff ||= this.world.hosts.some(({ id }) => node.authority.isFenced(id));
-      this.knowsPeerIsOff &&= this.hasGoneOnAlone;
+      this.knowsPeerIsOff &&= isAlone;
     });
     void clients.begin(this, ended);
     if (this.mayBeginCluster) this.watchJoining(daemon);
