@@ -128,9 +128,11 @@ export class Receiver {
     const assembly = this.assemblyOf(sender, continuation) ?? this.proxiedAssembly(offset, sender, littleEndian);
     if (assembly === undefined) return this.drop(sender, 'the node is not a member of the ring');
     const deliverable = follow(assembly, continuation, fragmented);
-    // Neither is a fault: a sender aborts a message with a reset frame, and a proxy with two.
-    const isReset = fragmented === 0 && end - chunks === RESET.length && bytes[chunks] === RESET[0];
-    if (!deliverable && !isReset && this.members.has(sender)) this.discarded(sender, continuation, assembly);
+    if (!deliverable) {
+      // A member aborts a message with a reset frame, and a proxy aborts those of a node outside the ring. Neither is a fault.
+      const isReset = fragmented === 0 && end - chunks === RESET.length && bytes[chunks] === RESET[0];
+      if (!isReset && this.members.has(sender)) this.discarded(sender, continuation, assembly);
+    }
     const whole = fragmented === 0 ? count : count - 1;
     try {
       if (deliverable) this.deliver(assembly, offset, whole, chunks, sender, littleEndian);
