@@ -245,9 +245,19 @@ const noLookupByName = {
   },
 };
 
+/** The daemon retains the hidden classes of optimized code (v8-flags.ts). Each would keep such a prototype, and a stopped engine with it. */
+const noInstancePrototype = {
+  create: (context) => ({
+    'CallExpression[callee.object.name="Object"][callee.property.name="create"]:not([arguments.0.raw="null"])': (
+      node,
+    ) => context.report({ node, message: 'This prototype may never be freed: copy the object, or write a class.' }),
+  }),
+};
+
 const chorale = {
   rules: {
     'no-dropped-property': noDroppedProperty,
+    'no-instance-prototype': noInstancePrototype,
     'no-lookup-by-name': noLookupByName,
     'no-plugin-names': noPluginNames,
     'no-lost-output': noLostOutput,
@@ -310,6 +320,7 @@ export default tseslint.config(
     rules: { 'chorale/no-plugin-names': 'error' },
   },
   { files: ['{core,plugins}/**/*.ts'], ignores: mayLookUpByName, rules: { 'chorale/no-lookup-by-name': 'error' } },
+  { files: ['{core,plugins}/**/*.ts'], rules: { 'chorale/no-instance-prototype': 'error' } },
   { files: ['**/*.ts'], rules: { 'chorale/no-dropped-property': 'error' } },
   { ignores: mayExitAtOnce, rules: { 'chorale/no-lost-output': 'error' } },
   {

@@ -337,8 +337,8 @@ class RoutedRing implements ServiceRing {
   private readonly view = new DataView(this.header.buffer);
   /** Reusable part lists, indexed by the number of parts. The first entry of each is the header. */
   private readonly lists: Uint8Array[][] = [];
-  /** An object, because `MemoryMode` sends through a ring that has this one as its prototype. */
-  private readonly lastAttempt = { wasRefused: false, configuration: 0 };
+  /** The configuration in which the last attempt to send was refused; undefined if it was taken. */
+  private refusedIn: number | undefined;
 
   constructor(
     private readonly router: Router,
@@ -387,18 +387,18 @@ class RoutedRing implements ServiceRing {
   private get yieldsToSync(): boolean {
     const { router, gate } = this;
     if (!router.synchronizing || gate.runsPluginHandlers !== true) return false;
-    return gate.synchronizes !== true || (this.lastAttempt.wasRefused && router.sync.sendingService() !== this.service);
+    return (
+      gate.synchronizes !== true || (this.refusedIn !== undefined && router.sync.sendingService() !== this.service)
+    );
   }
 
   /** A plugin that has filled that queue also yields if it retries from a handler or a timer. */
   private get isHeldBack(): boolean {
-    const { lastAttempt } = this;
-    return lastAttempt.wasRefused && lastAttempt.configuration === this.router.configurations && this.yieldsToSync;
+    return this.refusedIn === this.router.configurations && this.yieldsToSync;
   }
 
   private noteAttempt(isTaken: boolean): boolean {
-    this.lastAttempt.wasRefused = !isTaken;
-    if (!isTaken) this.lastAttempt.configuration = this.router.configurations;
+    this.refusedIn = isTaken ? undefined : this.router.configurations;
     return isTaken;
   }
 

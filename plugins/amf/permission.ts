@@ -78,11 +78,6 @@ export class Permission implements QuorumView {
     return this.authority.isFenced(node);
   }
 
-  /** The context for the engine and its parts. */
-  inContext(): PluginContext {
-    return Object.create(this.context, { quorum: { value: this } }) as PluginContext;
-  }
-
   /** `require_quorum: no` is written. */
   get isWaived(): boolean {
     return this.context.configuration?.get(REQUIRE_QUORUM) === 'no';

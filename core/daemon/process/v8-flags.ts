@@ -22,7 +22,7 @@ export function setV8Flags(): void {
   for (const name of BUILT_IN) process.getBuiltinModule(name);
   fixNewSpace();
   // V8 discards a class's optimized code two collections after its last instance, so the connection code would be recompiled for each
-  // client that connects alone.
+  // client that connects alone. A retained hidden class keeps its prototype, so the linter forbids an instance as a prototype.
   setFlagsFromString('--retain-maps-for-n-gc=1000000');
   // V8's threads have a lower priority, and a collection waits for each that has joined it. This small new space needs no help.
   setFlagsFromString('--no-parallel-scavenge');

@@ -56,7 +56,7 @@ export function authorityOf(context: PluginContext): Authority {
 
 /** @internal The context in which `quorum` is the provider's own flag, for an engine that establishes its authority itself. */
 export function withProviderQuorum(context: PluginContext): PluginContext {
-  return Object.create(context, { quorum: { value: authorityOf(context).provider } }) as PluginContext;
+  return { ...context, quorum: authorityOf(context).provider };
 }
 
 function authorityOfFlag({ quorum, clock, cluster }: PluginContext): Authority {

@@ -49,6 +49,6 @@ export class LeasedQuorum implements QuorumView {
    * that has only waited for its startup fencing.
    */
   inContext(): PluginContext {
-    return Object.create(this.context, { quorum: { value: this } }) as PluginContext;
+    return { ...this.context, quorum: this };
   }
 }

@@ -57,7 +57,7 @@ export class CellsEngine extends ReplicatedEngine<Cells> {
     // The base class keeps its run to itself, and draws it first.
     const draws: number[] = [];
     const entropy = { below: (limit: number) => draws[draws.push(context.entropy.below(limit)) - 1]! };
-    const watched = Object.create(context, { entropy: { value: entropy } }) as PluginContext;
+    const watched = { ...context, entropy };
     super(watched, { ...SERVICE, requireQuorum: false, safe: false }, emptyCells());
     this.run = 1 + draws[0]!;
     this.serveInSteps(change, (request, { sequence }) => this.change(request, sequence));

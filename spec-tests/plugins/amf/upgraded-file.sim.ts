@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import type { Machine } from '../../../core/base/machine.js';
 import type { Store } from '../../../core/base/store.js';
 import { MachineStore, StoredFiles } from '../../../core/daemon/machine/machine-store.js';
-import type { Files, PluginContext } from '../../../core/sdk/engine/index.js';
+import type { Files } from '../../../core/sdk/engine/index.js';
 import type { SimulatedCluster } from '../../../core/sdk/testing/cluster.js';
 import amfPlugin from '../../../plugins/amf/index.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
@@ -43,9 +43,7 @@ describe("AMF: corosync.conf's section at an upgrade", function () {
     const files: Files = new StoredFiles(new MachineStore({} as Store, {} as Machine, undefined, path));
     const active: string[] = [];
     const store: Store = { load: () => undefined, save: () => undefined };
-    const released = wrapEngine(amfPlugin, (context, create) =>
-      create(Object.create(context, { store: { value: store } }) as PluginContext),
-    );
+    const released = wrapEngine(amfPlugin, (context, create) => create({ ...context, store }));
     const machine = new AgentMachine(1, () => cluster, '');
     const cluster: SimulatedCluster = new MinimalCluster({
       nodes: [1],

@@ -279,11 +279,7 @@ export class ManagerCluster {
         createRunner: (events) => new LocalRunner(agents, clock, log, events, context.turns),
       };
       Object.assign(uses.fencing() ?? {}, { isPresumed: (id: number) => this.presumed.has(id) });
-      return new ManagerEngine(
-        Object.create(context, { settings: { value: this.options.settings ?? {} } }),
-        environment,
-        uses,
-      );
+      return new ManagerEngine({ ...context, settings: this.options.settings ?? {} }, environment, uses);
     });
   }
 

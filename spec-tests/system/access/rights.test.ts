@@ -203,7 +203,7 @@ describe('the right that each operation needs', () => {
         key,
         typeof wanted === 'object' ? () => wanted.select(() => []) : capability(capabilityNameOf(wanted)!),
       ]);
-      engine = create(Object.assign(Object.create(context), { capability }), Object.fromEntries(injected));
+      engine = create({ ...context, capability } as typeof context, Object.fromEntries(injected));
       return { ...plugin.service, priority: 10, version: 0, messages: [] };
     };
     const one = new SimulatedCluster({

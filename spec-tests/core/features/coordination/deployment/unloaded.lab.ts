@@ -7,14 +7,24 @@ const BUNDLED = ['amf', 'ckpt', 'clm', 'evt', 'fence', 'lck', 'msg', 'rgmanager'
 const BUILT_IN = ['coordination', 'clustermap', 'cpg', 'deployments', 'maintenance', 'management'];
 const COLLECTED = new URL('../../../../../dist/spec-tests/support/collected.js', import.meta.url);
 
-/** A plugin that notes these engines at the first SIGWINCH, and names those that are still in memory at each later one. */
+/**
+ * A plugin that notes these engines at the first SIGWINCH, and names those that are still in memory at each later one. Until then V8
+ * optimizes every function at once, as in a daemon that has worked for long: optimized code can keep objects in memory.
+ */
 function probeSource(services: readonly string[]): string {
-  return `import { Garbage } from '${COLLECTED.href}';
+  return `import { setFlagsFromString } from 'node:v8';
+import { Garbage } from '${COLLECTED.href}';
+function optimizeAfter(calls) {
+  setFlagsFromString('--invocation-count-for-maglev=' + calls);
+  setFlagsFromString('--minimum-invocations-after-ic-update=' + calls);
+}
+optimizeAfter(1);
 const service = { id: 57, name: 'probe' };
 let garbage;
 export default { name: 'probe', version: '1', sdk: 1, service, create(context) {
   process.on('SIGWINCH', async () => {
     if (garbage) return console.error('survivors: ' + JSON.stringify(await garbage.survivors()));
+    optimizeAfter(500);
     garbage = new Garbage();
     for (const name of ${JSON.stringify(services)}) garbage.add(name, context.service(name));
     console.error('the engines are noted');
