@@ -25,6 +25,11 @@ describe("users' plugins on two daemons and a satellite", function () {
   });
   after(() => cluster.close());
 
+  /** The satellite knows both parents, and takes the other if one has been slow to answer. */
+  function currentParent(): number {
+    return Number([...cluster.daemons[2]!.log.all.join('\n').matchAll(/satellite of node (\d+)/g)].at(-1)![1]);
+  }
+
   it('have no private copy on the satellite', async () => {
     for (const plugin of ['chorale/lck', join(import.meta.dirname, '../../../../dist/examples/orders/orders.js')]) {
       const { code, stderr } = await run(CHORALE, ['--socket', path, 'plugin', 'load', plugin]);
@@ -47,7 +52,7 @@ describe("users' plugins on two daemons and a satellite", function () {
     await plugin('load', join(cluster.directory, 'probe.mjs'));
     expect(await where()).to.equal(`${SATELLITE} undefined`);
     await plugin('unload', 'probe');
-    expect(await where()).to.equal(`1 ${SATELLITE}`);
+    expect(await where()).to.equal(`${currentParent()} ${SATELLITE}`);
   });
 
   it('keep their state through a bad request, and through the restarts after a failure on all nodes', async () => {
@@ -73,9 +78,9 @@ describe("users' plugins on two daemons and a satellite", function () {
     const events = evs.events()[Symbol.asyncIterator]();
     await evs.join('g');
     const serials: number[] = [];
-    const useAll = async (parent: number): Promise<void> => {
+    const useAll = async (round: number): Promise<void> => {
       for (const client of clients) serials.push(await client.call(NEXT_SERIAL, {}));
-      expect(await counter.keyIncrement('value')).to.equal(parent);
+      expect(await counter.keyIncrement('value')).to.equal(round);
       expect(await tags.perform(Tags.add, { tag: 'b' })).to.deep.equal(['a', 'b']);
       await evs.mcastJoined('text');
       let event;
@@ -86,8 +91,9 @@ describe("users' plugins on two daemons and a satellite", function () {
     try {
       for (const client of clients) await client.open();
       await useAll(1);
-      cluster.daemons[0]!.child.kill();
-      await cluster.daemons[0]!.ended();
+      const parent = cluster.daemons[currentParent() - 1]!;
+      parent.child.kill();
+      await parent.ended();
       await useAll(2);
       expect(serials).to.deep.equal([1, 2, 3, 4]);
     } finally {
@@ -96,8 +102,10 @@ describe("users' plugins on two daemons and a satellite", function () {
   });
 
   it('are not reported as missing while the satellite has no parent', async () => {
-    await cluster.daemons[1]!.kill();
-    await cluster.daemons[2]!.log.find(/the link to node 2 is lost/);
+    const { log } = cluster.daemons[2]!;
+    const [parent, from] = [currentParent(), log.all.length];
+    await cluster.daemons[parent - 1]!.kill();
+    await log.find(new RegExp(`the link to node ${parent} .*is lost`), from);
     for (const service of ['tags', 'unknown'])
       await rejects(connect(service, { path, timeoutMs: 500 }), /TRY_AGAIN|TIMEOUT/);
   });
