@@ -1,3 +1,4 @@
+import { concat } from '../../core/base/bytes.js';
 import { MessageView } from '../../core/base/message-view.js';
 import type { ServiceEngine } from '../../core/host/contract/service-engine.js';
 import type { ServiceRing } from '../../core/host/contract/service-ring.js';
@@ -111,9 +112,9 @@ export class FakeNode {
   private lengthen(message: number, parts: readonly Uint8Array[]): boolean {
     const last = this.outgoing.at(-1);
     if (message !== this.sent || last?.kind !== 'message') return false;
-    const bytes = Buffer.concat([last.bytes, ...parts]);
-    bytes.writeInt32LE(bytes.length, 8);
-    this.outgoing.splice(-1, 1, { ...last, bytes: new Uint8Array(bytes) });
+    const bytes = concat([last.bytes, ...parts]);
+    new DataView(bytes.buffer, bytes.byteOffset).setInt32(8, bytes.length, true);
+    this.outgoing.splice(-1, 1, { ...last, bytes });
     return true;
   }
 }

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { StateDigest } from '../../../replication/digest.js';
 import type { Deadline } from '../../../replication/expiries.js';
 import { encoded, type SnapshotRecord } from '../../../replication/snapshot-blocks.js';
@@ -13,7 +14,7 @@ export class ReadSnapshot<S> {
   /** Of the records in their order, and of the records in any order. */
   readonly ordered: number;
   readonly unordered: number;
-  /** The digest that daemons compare. */
+  /** Of all that daemons compare: the records in their order, and the deadlines. */
   readonly whole: number;
   readonly cost: number = 0;
 
@@ -22,7 +23,8 @@ export class ReadSnapshot<S> {
     for (const record of encoded(records)) {
       // A record may be a view of the state's own memory.
       this.records.push(new Uint8Array(record));
-      digest.addRecord(record);
+      // No daemon sees this digest, and the daemons' hash would take most of the time of a test with a large state.
+      digest.addHash(crc32(record, 1));
       this.cost += RECORD_COST + record.length;
     }
     [this.ordered, this.unordered] = [digest.whole, digest.sum];
