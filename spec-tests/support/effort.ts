@@ -30,6 +30,11 @@ export function seeds(long: number, regressions: readonly number[] = []): number
   return [...new Set([...range(1, times(long)), ...regressions, ...freshSeeds(times(long))])];
 }
 
+/** The same for a scenario that takes many seconds: outside the long tests, a quarter as many. */
+export function fewSeeds(long: number, regressions: readonly number[] = []): number[] {
+  return seeds(LONG ? long : long / 4, regressions);
+}
+
 /** Skips a suite except in CI and the long tests. For suites that start many processes and rarely change their result. */
 export function onlyWhereAllIsRun(suite: Mocha.Context): void {
   if (!LONG && process.env['CI'] !== 'true') suite.skip();

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { EPISODES, runCausalEpisode } from './causal-episodes.js';
 import { runCausal } from './causal-run.js';
-import { seeds } from '../../support/effort.js';
+import { fewSeeds } from '../../support/effort.js';
 
 describe('the causal order across services', () => {
   for (const [at, name] of EPISODES.entries()) {
@@ -10,7 +10,7 @@ describe('the causal order across services', () => {
     });
   }
 
-  for (const seed of seeds(128)) {
+  for (const seed of fewSeeds(128)) {
     it(`holds with seed ${seed}`, async () => {
       expect((await runCausal(seed)).violations.slice(0, 3)).to.deep.equal([]);
     });

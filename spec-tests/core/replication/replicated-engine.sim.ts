@@ -9,7 +9,7 @@ import {
   type RegisterCallbacks,
   type RegisterEngine,
 } from '../sdk/register.js';
-import { seeds } from '../../support/effort.js';
+import { fewSeeds } from '../../support/effort.js';
 
 interface Program {
   readonly program: SimulatedProgram;
@@ -284,7 +284,7 @@ describe('an engine with replicated state', () => {
   });
 
   // With members lost and back at random moments, most of them in the middle of a synchronization of many messages.
-  for (const seed of seeds(96)) {
+  for (const seed of fewSeeds(96)) {
     it(`agrees after crashes, partitions and merges in the middle of synchronization (seed ${seed})`, async () => {
       const nodes = [1, 2, 3, 4];
       const all = new Registers(nodes, seed);

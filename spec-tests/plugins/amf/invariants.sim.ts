@@ -2,7 +2,7 @@ import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import { AdminOperation, RecommendedRecovery } from '../../../plugins/amf/index.js';
 import { runApplications } from './application-run.js';
-import { seeds } from '../../support/effort.js';
+import { fewSeeds } from '../../support/effort.js';
 import { AmfCluster } from './cluster.js';
 
 describe('AMF: whole clusters under faults', function () {
@@ -56,7 +56,7 @@ describe('AMF: whole clusters under faults', function () {
 
   // With seed 2773291, one SU is locked while another has failed to terminate.
   // With seeds 32 and 106, an application starts while the members' histories differ.
-  for (const seed of seeds(240, [2773291, 32, 106])) {
+  for (const seed of fewSeeds(240, [2773291, 32, 106])) {
     it(`work has one owner at a time, and in the end all is done, with seed ${seed}`, async () => {
       expect((await runApplications(seed)).violations.slice(0, 3)).to.deep.equal([]);
     });

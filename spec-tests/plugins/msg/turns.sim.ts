@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { SA_TIME_END, type SaError } from 'chorale/sdk';
 import { Random } from '../../../core/sdk/testing/random.js';
-import { seeds } from '../../support/effort.js';
+import { fewSeeds } from '../../support/effort.js';
 import { CREATE, MsgCluster, PERSISTENT, attributes, ms, text, textOf } from './cluster.js';
 
 const NODES = [1, 2, 3];
@@ -59,7 +59,7 @@ class Run {
 }
 
 describe('a queue whose readers take turns', () => {
-  for (const seed of seeds(48, [27])) {
+  for (const seed of fewSeeds(48, [27])) {
     it(`loses no acknowledged message but the one that a reader is receiving when its daemon dies (seed ${seed})`, async () => {
       const all = await MsgCluster.of(NODES, { seed, hasCoreServices: true });
       const { cluster } = all.ais;

@@ -20,9 +20,10 @@ describe('the selection of npm run verify', () => {
   }
 
   it("takes the mutations of a changed file, and only its folder's tests", () => {
-    const { direct, related } = select(['plugins/ckpt/space.ts', 'plugins/ckpt/deleted.ts']);
+    const { direct, related, long } = select(['plugins/ckpt/space.ts', 'plugins/ckpt/deleted.ts']);
     expect(namesOf(direct)).to.deep.equal(['plugins/ckpt/space.ts:mutations']);
-    expect(namesOf(related)).to.include('spec-tests/system/interop/ais-ckpt.lab.ts:short');
+    expect(namesOf(related)).to.include('spec-tests/plugins/ais/native/ckpt.lab.ts:short');
+    expect(long).to.include('spec-tests/system/interop/ais-ckpt.long.ts');
     expect(namesOf(related).filter((name) => !/ckpt|whole/.test(name))).to.deep.equal([]);
   });
 

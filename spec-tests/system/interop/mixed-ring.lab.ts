@@ -23,18 +23,18 @@ const MIXES: readonly Mix[] = [
   { kinds: ['corosync', 'chorale'], first: 'corosync' },
 ];
 
-/** The long tests run every mix on every transport. Other runs spread the mixes over the transports. */
+/** The long tests run every mix on every transport. Other runs take one for each. */
 const TRANSPORTS = [
-  { mixes: [MIXES[1]!, MIXES[4]!, MIXES[5]!], carrier: { transport: 'udpu' } },
-  { mixes: [MIXES[2]!], carrier: { transport: 'udp' } },
-  { mixes: [MIXES[6]!], carrier: { transport: 'knet' } },
+  { shortMix: MIXES[4]!, carrier: { transport: 'udpu' } },
+  { shortMix: MIXES[2]!, carrier: { transport: 'udp' } },
+  { shortMix: MIXES[6]!, carrier: { transport: 'knet' } },
   {
-    mixes: [MIXES[0]!, MIXES[3]!],
+    shortMix: MIXES[3]!,
     carrier: { transport: 'knet', networks: 2, mixedFamilies: true, encryption: ['aes256', 'sha256'] },
   },
 ] as const;
 
-for (const { mixes, carrier } of TRANSPORTS) {
+for (const { shortMix, carrier } of TRANSPORTS) {
   const { transport } = carrier;
   const title = 'encryption' in carrier ? `${transport}, encrypted, on an IPv4 and an IPv6 network` : transport;
   describe(`a ring of Chorale and Corosync 3.1.7 nodes on ${title}`, function () {
@@ -55,7 +55,7 @@ for (const { mixes, carrier } of TRANSPORTS) {
       return daemons;
     }
 
-    for (const mix of LONG ? MIXES : mixes) {
+    for (const mix of LONG ? MIXES : [shortMix]) {
       const name = `${mix.kinds.join(', ')} (${mix.first} first)`;
       it(`${name}: one ring, messages of all sizes in one order, leave, kill, split and merge`, async () => {
         const daemons = await cluster(mix);

@@ -1,5 +1,5 @@
 /**
- * A transport in a process of its own, for net-interfaces.lab.ts: told what to do over the channel to its parent, tells
+ * A transport in a process of its own, for net-interfaces.long.ts: told what to do over the channel to its parent, tells
  * what it sees. It ends with the channel.
  */
 import { openTransport } from '../../../core/totem/net/open-transport.js';

@@ -40,7 +40,7 @@ function expectRising(numbers: readonly number[]): void {
   expect(numbers).to.deep.equal([...new Set(numbers)].sort((a, b) => a - b));
 }
 
-for (const [kind, deploy] of Object.entries(NODE_KINDS)) {
+for (const [kind, deploy] of Object.entries(NODE_KINDS).slice(0, LONG ? undefined : 2)) {
   describe(`the client on ${kind}`, () => {
     let nodes: Deployment;
     let here: Cluster;

@@ -29,7 +29,7 @@ const DEFAULT_MINUTES = { long: 5, seeded: 0.5 };
 
 /** A file that does more in the long tests, or that depends on the seed. */
 const SEEDED =
-  /\b(LONG|RUN_SEED|seeds|freshSeeds|times)\b[^;]* from '[./\w-]*\/effort\.js'|from 'fast-check'|'CHORALE_SEED'/;
+  /\b(LONG|RUN_SEED|seeds|fewSeeds|freshSeeds|times)\b[^;]* from '[./\w-]*\/effort\.js'|from 'fast-check'|'CHORALE_SEED'/;
 
 /** Finds the long suites and the seeded files. ../README.md describes the marks. */
 export function findUnits(checkout: string): Unit[] {
