@@ -20,11 +20,11 @@ function readOnly(program: string, words: readonly string[] = []): { program: st
 }
 
 /** Runs one agent that way. The runner's own queries change nothing. */
-export function withReadOnly(agent: string, processes: Processes): Pick<Processes, 'start' | 'end'> {
+export function withReadOnly(agent: string, processes: Processes): Processes {
   const start: Processes['start'] = (command, listener) =>
     processes.start(
       command.program === agent ? { ...command, ...readOnly(agent, command.arguments) } : command,
       listener,
     );
-  return { start, end: processes.end.bind(processes) };
+  return { start, end: processes.end.bind(processes), watch: processes.watch.bind(processes) };
 }

@@ -147,14 +147,18 @@ export class Transaction {
       delete: (key) => this.delete(checkedKey(key)),
     };
     if (kind === 'reads') {
-      const get = (): number => {
-        this.usesTime = true;
-        return now;
-      };
-      return Object.defineProperty({ state, caller, log, settings } as ServiceContext, 'now', {
-        get,
-        enumerable: true,
-      });
+      const useTime = (): void => void (this.usesTime = true);
+      // A getter that is added later would become part of a hidden class, and keep this transaction in memory (v8-flags.ts).
+      return {
+        state,
+        caller,
+        log,
+        settings,
+        get now() {
+          useTime();
+          return now;
+        },
+      } as ServiceContext;
     }
     return {
       state,

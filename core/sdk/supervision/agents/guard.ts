@@ -24,7 +24,7 @@ export interface StopGuard {
   cancel(): void;
 }
 
-export function startGuard(processes: Pick<Processes, 'start'>, stop: ResourceAction, events: GuardEvents): StopGuard {
+export function startGuard(processes: Processes, stop: ResourceAction, events: GuardEvents): StopGuard {
   const step =
     stop.agent.kind === 'systemd' ? systemctl(stop.agent.unit, 'stop') : (stepsOf(stop).next().value as Step);
   const { program, arguments: words = [], environment = {} } = step;

@@ -29,7 +29,7 @@ export class AgentRunner {
 
   /** With a `store`, `monitor` also confirms the stop of a resource that an earlier daemon has started. */
   constructor(
-    private readonly processes: Pick<Processes, 'start' | 'end'>,
+    private readonly processes: Processes,
     private readonly clock: Clock,
     store?: Store,
   ) {
@@ -74,7 +74,7 @@ class Run implements RunningAction {
   private isOver = false;
 
   constructor(
-    private readonly processes: Pick<Processes, 'start' | 'end'>,
+    private readonly processes: Processes,
     clock: Clock,
     private readonly call: ResourceAction,
     private readonly steps: Steps,
