@@ -175,7 +175,8 @@ describe('optional services in a ring with a Corosync node', function () {
   let began = 0;
 
   before(async () => {
-    lab = new Lab({ nodes: 3, transport: 'udpu', clientsOutside: true });
+    // A daemon compiles the bundled plugins at the first load, which can take seconds beside other tests.
+    lab = new Lab({ nodes: 3, transport: 'udpu', token: 10_000, clientsOutside: true });
     daemons = lab.start('chorale', 'chorale', 'corosync');
     await lab.oneRing();
     corosync = await daemons[2]!.client('traffic');
