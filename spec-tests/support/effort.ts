@@ -30,7 +30,7 @@ export function seeds(long: number, regressions: readonly number[] = []): number
   return [...new Set([...range(1, times(long)), ...regressions, ...freshSeeds(times(long))])];
 }
 
-/** The same for a scenario that takes many seconds: outside the long tests, a quarter as many. */
+/** Like `seeds`, for a scenario that takes many seconds: outside the long tests, a quarter as many. */
 export function fewSeeds(long: number, regressions: readonly number[] = []): number[] {
   return seeds(LONG ? long : long / 4, regressions);
 }

@@ -1,3 +1,4 @@
+// @cpus 1
 import { expect } from 'chai';
 import { finishSteps } from '../../../core/base/turns.js';
 import { readConfiguration } from '../../../plugins/amf/configuration/index.js';

@@ -9,7 +9,7 @@ import { namespaceOf } from './lab.js';
 import { addressOf, type ClusterSettings } from './lab-configuration.js';
 import { WatchedCluster, type Engine } from './watched-cluster.js';
 
-/** The faults that failover.long.ts and failure-detection.long.ts share, and what clients may see of them. */
+/** The faults that failover.lab.ts and failure-detection.long.ts share, and what clients may see of them. */
 
 export type Settings = Partial<ClusterSettings>;
 

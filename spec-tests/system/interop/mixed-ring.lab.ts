@@ -23,7 +23,7 @@ const MIXES: readonly Mix[] = [
   { kinds: ['corosync', 'chorale'], first: 'corosync' },
 ];
 
-/** The long tests run every mix on every transport. Other runs take one for each. */
+/** The long tests run every mix on every transport. Other runs use one mix for each transport. */
 const TRANSPORTS = [
   { shortMix: MIXES[4]!, carrier: { transport: 'udpu' } },
   { shortMix: MIXES[2]!, carrier: { transport: 'udp' } },

@@ -14,7 +14,7 @@ export class ReadSnapshot<S> {
   /** Of the records in their order, and of the records in any order. */
   readonly ordered: number;
   readonly unordered: number;
-  /** Of all that daemons compare: the records in their order, and the deadlines. */
+  /** Covers what daemons compare: the records in their order, and the deadlines. */
   readonly whole: number;
   readonly cost: number = 0;
 

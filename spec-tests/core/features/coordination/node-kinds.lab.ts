@@ -40,7 +40,10 @@ function expectRising(numbers: readonly number[]): void {
   expect(numbers).to.deep.equal([...new Set(numbers)].sort((a, b) => a - b));
 }
 
-for (const [kind, deploy] of Object.entries(NODE_KINDS).slice(0, LONG ? undefined : 2)) {
+const LONG_ONLY = ['an embedded cluster', 'a satellite'];
+
+for (const [kind, deploy] of Object.entries(NODE_KINDS)) {
+  if (!LONG && LONG_ONLY.includes(kind)) continue;
   describe(`the client on ${kind}`, () => {
     let nodes: Deployment;
     let here: Cluster;

@@ -8,8 +8,8 @@ const BUILT_IN = ['coordination', 'clustermap', 'cpg', 'deployments', 'maintenan
 const COLLECTED = new URL('../../../../../dist/spec-tests/support/collected.js', import.meta.url);
 
 /**
- * A plugin that notes these engines at the first SIGWINCH, and names those that are still in memory at each later one. Until then V8
- * optimizes every function at once, as in a daemon that has worked for long: optimized code can keep objects in memory.
+ * A plugin that notes these engines at the first SIGWINCH, and names those that are still in memory at each later one. Before the first,
+ * V8 optimizes every function at once, because optimized code can keep objects in memory.
  */
 function probeSource(services: readonly string[]): string {
   return `import { setFlagsFromString } from 'node:v8';
