@@ -27,7 +27,7 @@ describe("users' plugins on two daemons and a satellite", function () {
 
   /** The satellite knows both parents, and takes the other if one has been slow to answer. */
   function currentParent(): number {
-    return Number([...cluster.daemons[2]!.log.all.join('\n').matchAll(/satellite of node (\d+)/g)].at(-1)![1]);
+    return Number([...cluster.daemons[2]!.log.text.matchAll(/satellite of node (\d+)/g)].at(-1)![1]);
   }
 
   it('have no private copy on the satellite', async () => {
