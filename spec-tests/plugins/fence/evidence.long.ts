@@ -5,7 +5,7 @@ import { hasStatus } from '../../../plugins/fence/agents/metadata.js';
 import { installedAgents, readMetadata } from '../../../plugins/fence/cli/metadata.js';
 import type { FenceEngine } from '../../../plugins/fence/engine.js';
 import { needsReleases, releasedDaemon } from '../../system/released/builds.js';
-import { PREVIOUS_RELEASE } from '../../system/released/releases.js';
+import { OLDEST_SUPPORTED_RELEASE } from '../../system/released/releases.js';
 import { HISTORIES, runEvidence } from './evidence-run.js';
 
 describe("fence: Debian's agents", () => {
@@ -28,12 +28,15 @@ describe("fence: Debian's agents", () => {
   });
 });
 
-describe(`fence: evidence about a node of ${PREVIOUS_RELEASE.version}`, () => {
-  needsReleases(PREVIOUS_RELEASE.commit);
+describe(`fence: evidence about a node of ${OLDEST_SUPPORTED_RELEASE.version}`, () => {
+  needsReleases(OLDEST_SUPPORTED_RELEASE.commit);
 
   for (const [at, title] of Object.keys(HISTORIES).entries()) {
     it(title, async () => {
-      const file = new URL('../../plugins/fence/engine.js', pathToFileURL(releasedDaemon(PREVIOUS_RELEASE.commit)));
+      const file = new URL(
+        '../../plugins/fence/engine.js',
+        pathToFileURL(releasedDaemon(OLDEST_SUPPORTED_RELEASE.commit)),
+      );
       const released = (await import(file.href)) as { FenceEngine: typeof FenceEngine };
       const { violations } = await runEvidence(at + 1, {
         engine: (id) => (id === 3 ? released.FenceEngine : undefined),

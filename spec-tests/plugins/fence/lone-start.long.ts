@@ -4,11 +4,11 @@ import { expect } from 'chai';
 import { addressOf } from '../../system/interop/lab-configuration.js';
 import { Lab, needsLab, type Daemon } from '../../system/interop/lab.js';
 import { needsReleases, releasedDaemon } from '../../system/released/builds.js';
-import { PREVIOUS_RELEASE } from '../../system/released/releases.js';
+import { OLDEST_SUPPORTED_RELEASE } from '../../system/released/releases.js';
 import { eventually } from '../../support/wait.js';
 import { writeAgent } from './daemons.js';
 
-const RELEASE = PREVIOUS_RELEASE.commit;
+const RELEASE = OLDEST_SUPPORTED_RELEASE.commit;
 const IDS = [1, 2];
 
 function configure(lab: Lab): void {
@@ -43,14 +43,14 @@ describe('a restarted daemon that has quorum before it hears its peer', function
   afterEach(() => lab.close());
   const starts = (): string[] => readFileSync(lab.file('starts'), 'utf8').match(/\S+/g) ?? [];
 
-  for (const release of ['this release', PREVIOUS_RELEASE.version]) {
+  for (const release of ['this release', OLDEST_SUPPORTED_RELEASE.version]) {
     it(`leaves the work on a peer of ${release}, and takes it over when that stops`, async () => {
       lab = new Lab({ nodes: 2, transport: 'udpu' });
       configure(lab);
       const [one, two] = IDS.map((id) =>
         Object.assign(lab.daemon(id, 'chorale'), { configuration: lab.file('cluster.conf') }),
       ) as [Daemon, Daemon];
-      if (release === PREVIOUS_RELEASE.version) two.program = releasedDaemon(RELEASE);
+      if (release === OLDEST_SUPPORTED_RELEASE.version) two.program = releasedDaemon(RELEASE);
       for (const daemon of [one, two]) daemon.start();
       await eventually('work', () => starts().length > 0);
       await one.stop();

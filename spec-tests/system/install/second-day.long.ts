@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
-import { PREVIOUS_RELEASE } from '../released/releases.js';
+import { OLDEST_SUPPORTED_RELEASE } from '../released/releases.js';
 import { execFileSync } from '../../support/commands.js';
 import { DebianHosts, blocksOf } from './debian-hosts.js';
 import { releasedPackage } from '../released/builds.js';
@@ -86,8 +86,8 @@ describe('a cluster in use, from the Debian package of the previous release, by 
     await hosts.start(HOSTS);
     mkdirSync(join(hosts.files, 'released'));
     copyFileSync(
-      releasedPackage(PREVIOUS_RELEASE.commit),
-      join(hosts.files, `released/chorale_${PREVIOUS_RELEASE.version}.deb`),
+      releasedPackage(OLDEST_SUPPORTED_RELEASE.commit),
+      join(hosts.files, `released/chorale_${OLDEST_SUPPORTED_RELEASE.version}.deb`),
     );
     workloads = new Workloads(hosts);
     await Promise.all(HOSTS.map((host) => prepare(host, '/mnt/released')));
@@ -121,7 +121,7 @@ describe('a cluster in use, from the Debian package of the previous release, by 
       await workloads.verify(HOSTS);
       expect(await hosts.exec(host, 'ls /var/lib/corosync'), 'the old directory').to.equal(`lock\nringid_${host}\n`);
       const { nodes } = JSON.parse(await hosts.exec(1, 'chorale status --json')) as { nodes: { version: string }[] };
-      const expected = HOSTS.map((id) => (id <= host ? VERSION : PREVIOUS_RELEASE.version));
+      const expected = HOSTS.map((id) => (id <= host ? VERSION : OLDEST_SUPPORTED_RELEASE.version));
       expect(nodes.map(({ version }) => version)).to.deep.equal(expected);
     }
   });

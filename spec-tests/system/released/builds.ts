@@ -1,6 +1,6 @@
-import { cpSync, existsSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { execFileSync } from '../../support/commands.js';
 import { builtOnce, withLock } from '../../support/build-cache.js';
 import { CHECKOUT } from '../../support/program-file.js';
@@ -22,6 +22,18 @@ export function releasedDaemon(commit: string): string {
     });
   }
   return join(cache, 'dist/core/cli/choraled.js');
+}
+
+/** The path of a release's client library, which it exports as `chorale`. */
+export function releasedLibrary(commit: string): string {
+  return libraryOf(join(releasedDaemon(commit), '../../../..'));
+}
+
+export function libraryOf(checkout: string): string {
+  const { exports } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')) as {
+    exports: { '.': { default: string } };
+  };
+  return resolve(checkout, exports['.'].default);
 }
 
 /** Builds these releases before the suite's tests, whose time limits do not cover the minutes that this takes. */

@@ -77,5 +77,8 @@ export const SUPPORTED_RELEASES = RELEASES.filter((each): each is Release & { re
 /** The release from which most clusters upgrade. */
 export const PREVIOUS_RELEASE = RELEASES.at(-1)!;
 
+/** For the tests of a limit or a behaviour that later releases no longer have. */
+export const OLDEST_SUPPORTED_RELEASE = SUPPORTED_RELEASES[0]!;
+
 /** The newest release whose daemons are refused. */
 export const LAST_REFUSED_RELEASE = RELEASES.findLast(({ report }) => report === undefined)!;

@@ -1,7 +1,6 @@
-import { join } from 'node:path';
 import type { LoadedCluster } from '../../core/replication/durable/daemons/loaded-cluster.js';
 import { now } from '../faults/writing.js';
-import { releasedDaemon } from './builds.js';
+import { releasedDaemon, releasedLibrary } from './builds.js';
 import type { Release } from './releases.js';
 
 /** Upgrades the nodes in this order, under programs with the release's library and with today's, and checks all that they saw. */
@@ -16,7 +15,7 @@ export async function upgradeUnderLoad(
   const today = cluster.daemon(1).program;
   for (const node of nodes) cluster.daemon(node).program = released;
   await cluster.start(...nodes);
-  const library = join(released, '../../coordination/client/index.js');
+  const library = releasedLibrary(commit);
   for (const node of nodes) cluster.startProgram(node, node % 2 === 1 ? { library } : {});
   await works(nodes);
 

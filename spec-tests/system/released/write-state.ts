@@ -1,21 +1,19 @@
 // Records the files that a release writes: npx tsx spec-tests/system/released/write-state.ts BUILT_CHECKOUT spec-tests/system/released/VERSION.tar.gz
 import { spawn } from 'node:child_process';
-import { cpSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import type * as Chorale from 'chorale';
 import { TestCluster, TestDaemon } from '../../core/cli/processes.js';
 import { execFileSync } from '../../support/commands.js';
 import { eventually } from '../../support/wait.js';
+import { libraryOf } from './builds.js';
 import { SHORT_MS, storeSample, type Sample } from './sample-state.js';
 
 const [checkout, archive] = process.argv.slice(2) as [string, string];
 const built = (file: string): string => resolve(checkout, 'dist/core', file);
 // tsx would resolve the name of the package to today's sources.
-const { exports } = JSON.parse(readFileSync(resolve(checkout, 'package.json'), 'utf8')) as {
-  exports: { '.': { default: string } };
-};
-const { connect, startNode } = (await import(resolve(checkout, exports['.'].default))) as typeof Chorale;
+const { connect, startNode } = (await import(libraryOf(checkout))) as typeof Chorale;
 
 /** Stores one sample before the first snapshot, which is due after 16 MiB of log, and one after it. */
 async function storeSamples(client: Chorale.Cluster, stateDirectory: string): Promise<Sample[]> {

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { daemonBindings } from 'chorale/sdk';
 import { eventually } from '../../../support/wait.js';
 import { needsReleases, releasedDaemon } from '../../../system/released/builds.js';
-import { PREVIOUS_RELEASE } from '../../../system/released/releases.js';
+import { OLDEST_SUPPORTED_RELEASE } from '../../../system/released/releases.js';
 import { CHORALE, run } from '../../cli/processes.js';
 import { ManagedDaemons } from '../../features/coordination/deployment/managed-daemons.js';
 import { socketIn } from '../../features/coordination/satellite-daemon.js';
@@ -33,10 +33,10 @@ class Ledger extends ${base} {
 export default definePlugin({ name: 'ledger', version: '${version}.0.0', sdk: 1, service, create: (c) => new Ledger(c) });`;
 }
 
-describe(`a plugin on daemons that are upgraded from release ${PREVIOUS_RELEASE.version}`, function () {
+describe(`a plugin on daemons that are upgraded from release ${OLDEST_SUPPORTED_RELEASE.version}`, function () {
   this.timeout(600_000);
   let rig: ManagedDaemons;
-  needsReleases(PREVIOUS_RELEASE.commit);
+  needsReleases(OLDEST_SUPPORTED_RELEASE.commit);
   beforeEach(async () => (rig = await ManagedDaemons.make(3, () => 'manage_config: yes\nflight_recorder: yes')));
   afterEach(() => rig.close());
 
@@ -61,7 +61,7 @@ describe(`a plugin on daemons that are upgraded from release ${PREVIOUS_RELEASE.
       };
       const file = install(1);
       for (const node of NODES) rig.edit(node, (text) => `${text}service {\nname: ${file}\nver: 0\n}\n`);
-      const daemons = NODES.map((node) => cluster.start(node, [], {}, releasedDaemon(PREVIOUS_RELEASE.commit)));
+      const daemons = NODES.map((node) => cluster.start(node, [], {}, releasedDaemon(OLDEST_SUPPORTED_RELEASE.commit)));
       await Promise.all(daemons.map((daemon) => daemon.isWith(cluster, NODES)));
       const stop = async (node: number): Promise<void> => {
         await rig.run(node, 'leave');

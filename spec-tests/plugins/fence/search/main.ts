@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { PREVIOUS_RELEASE } from '../../../system/released/releases.js';
+import { OLDEST_SUPPORTED_RELEASE } from '../../../system/released/releases.js';
 import { exploreWhole, wholeSettingOf } from '../../../system/whole/generator.js';
 import { settingOf } from './generator.js';
 import { SYNTAX, formatHistory, formatSetting, parseHistory, type History } from './history.js';
@@ -24,7 +24,7 @@ await new Command('search')
   .option('--from <seed>', 'the first seed', wholeNumber, 1)
   .option('--count <seeds>', 'the number of seeds', wholeNumber, 100)
   .option('--only <pattern>', 'skip the seeds whose setting does not match', (text) => new RegExp(text))
-  .option('--no-mixed', 'leave out the previous release, which has to be built first')
+  .option('--no-mixed', 'leave out the oldest supported release, which has to be built first')
   .option('--whole', 'run whole daemons with clients and commands, instead of fencing alone')
   .option('--shrink', 'shorten each history that has a violation')
   .option('--log', 'print the logs of the given histories, or with --whole of all')
@@ -53,7 +53,7 @@ async function* given(histories: readonly History[], { log }: Options): AsyncIte
 
 async function* random({ from, count, only, mixed, whole, log }: Options): AsyncIterable<Outcome> {
   for (let seed = from; seed < from + count; seed++) {
-    const setting = whole ? wholeSettingOf(seed) : settingOf(seed, mixed ? PREVIOUS_RELEASE.commit : undefined);
+    const setting = whole ? wholeSettingOf(seed) : settingOf(seed, mixed ? OLDEST_SUPPORTED_RELEASE.commit : undefined);
     if (only?.test(formatSetting(setting)) === false) continue;
     if (whole) yield await exploreWhole(setting, printer(log));
     else yield await explore(setting);
