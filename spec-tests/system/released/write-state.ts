@@ -6,7 +6,6 @@ import { expect } from 'chai';
 import type * as Chorale from 'chorale';
 import { TestCluster, TestDaemon } from '../../core/cli/processes.js';
 import { execFileSync } from '../../support/commands.js';
-import { eventually } from '../../support/wait.js';
 import { libraryOf } from './builds.js';
 import { SHORT_MS, storeSample, type Sample } from './sample-state.js';
 
@@ -15,18 +14,17 @@ const built = (file: string): string => resolve(checkout, 'dist/core', file);
 // tsx would resolve the name of the package to today's sources.
 const { connect, startNode } = (await import(libraryOf(checkout))) as typeof Chorale;
 
-/** Stores one sample before the first snapshot, which is due after 16 MiB of log, and one after it. */
+/** Stores one sample before the first snapshot, which is due after about 15 MiB of log, and one after it. */
 async function storeSamples(client: Chorale.Cluster, stateDirectory: string): Promise<Sample[]> {
   const grow = async (): Promise<void> => {
     await client.queue('ballast').add(new Uint8Array(1 << 19));
     await client.queue('ballast').clear();
   };
   const hasSnapshot = (): boolean => readdirSync(stateDirectory, { recursive: true }).join().includes('snapshot-');
-  for (let i = 0; i < 31; i++) await grow();
+  for (let i = 0; i < 28; i++) await grow();
   expect(hasSnapshot()).to.equal(false);
   const first = await storeSample(client, 'snapshot');
-  await grow();
-  await eventually('a snapshot', hasSnapshot);
+  while (!hasSnapshot()) await grow();
   return [first, await storeSample(client, 'log')];
 }
 
