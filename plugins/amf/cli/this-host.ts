@@ -31,8 +31,10 @@ const start: Processes['start'] = ({ program, arguments: words = [], environment
     },
   };
 };
-/** Probes only start programs. */
-const processes = { start } as Processes;
+const refuse = (): never => {
+  throw new Error('a probe can only start programs');
+};
+const processes: Processes = { start, end: refuse, watch: refuse };
 
 const inspect = (agent: string): Promise<AgentFindings> =>
   new Promise((resolve) => inspectAgent(new AgentRunner(processes, nodeClock), parseResourceAgent(agent), resolve));

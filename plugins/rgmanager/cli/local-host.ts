@@ -10,7 +10,13 @@ import type { RmConfiguration } from '../configuration/types.js';
 /** An ordinary user's PATH lacks them, but the daemon's has them. */
 const SYSTEM_DIRECTORIES = '/usr/local/sbin:/usr/sbin:/sbin';
 
-const processes: Pick<Processes, 'start'> = {
+const refuse = (): never => {
+  throw new Error('reading metadata can only start programs');
+};
+
+const processes: Processes = {
+  end: refuse,
+  watch: refuse,
   start({ program, arguments: given = [], environment }, listener) {
     const env = { PATH: `${process.env['PATH']}:${SYSTEM_DIRECTORIES}`, ...environment };
     const child = spawn(program, given, { env, stdio: ['ignore', 'pipe', 'pipe'] });
@@ -32,7 +38,7 @@ const processes: Pick<Processes, 'start'> = {
 /** This machine, outside the daemon. */
 export const localHost: Host = {
   clock: nodeClock,
-  processes: processes as Processes,
+  processes,
   files: { list: (directory) => attempt(() => readdirSync(directory)) ?? [] },
 };
 
