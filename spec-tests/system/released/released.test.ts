@@ -64,6 +64,7 @@ const mayBeMissing = (type: string): boolean => type.startsWith('?');
 /** What a program that was written for `released` would miss in `today`. */
 function missing(name: string, released: Shape, today: Shape): string[] {
   const lost = Object.entries(released).filter(([part, type]) => {
+    if (today[part] === type) return false;
     // Only generated operations have the members of `Exactly`, and each `serve` method has always thrown for the other kind.
     const now = today[part]?.replace(/ & (Exactly<'\w+', \w>|\{ readonly isOrdered\?: true; \})$/, '');
     if (now === undefined) return true;

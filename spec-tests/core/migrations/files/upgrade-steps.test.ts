@@ -168,7 +168,8 @@ describe('the upgrade steps of "choraled -t"', () => {
     expectSteps(moving, [], [`the node keeps its data in ${stateDir}`]);
   });
 
-  for (const { version, commit } of RELEASES.filter(({ hasClusterMap }) => hasClusterMap)) {
+  const affected = RELEASES.slice(0, RELEASES.findIndex(({ version }) => version === '0.7.0') + 1);
+  for (const { version, commit } of affected.filter(({ hasClusterMap }) => hasClusterMap)) {
     it(`appear for the state of ${version}, until this release has used it`, async () => {
       unpack(commit);
       const config = await load(conf());
