@@ -28,6 +28,7 @@ const CHECK_BYTES = MIB;
 const MAX_PROGRAM_HEAP_BYTES = 64 * MIB;
 /** V8 leaves at most half of the distance to the heap's limit as room, whatever the flag says. The limit includes the new space. */
 const MIN_WIDENED_LIMIT_BYTES = 256 * MIB;
+const WIDENING_FLAGS = /^--?(heap[-_]growing[-_]percent|(no[-_]?)?concurrent[-_]array[-_]buffer[-_]sweeping)\b/;
 /** See `setV8Flags`. */
 const DAEMON_GROWTH_PERCENT = 100;
 
@@ -99,15 +100,18 @@ function provideRoom(): number {
   return (heapBytes * percent) / 100;
 }
 
-/** Node.js refuses the flag in NODE_OPTIONS. */
+/** Node.js refuses these flags in NODE_OPTIONS. */
 function mayWidenProgramRoom(): boolean {
-  const hasOwnGrowth = process.execArgv.some((option) => /^--?heap[-_]growing[-_]percent\b/.test(option));
-  return !hasOwnGrowth && getHeapStatistics().heap_size_limit >= MIN_WIDENED_LIMIT_BYTES;
+  const hasOwnFlag = process.execArgv.some((option) => WIDENING_FLAGS.test(option));
+  return !hasOwnFlag && getHeapStatistics().heap_size_limit >= MIN_WIDENED_LIMIT_BYTES;
 }
 
 function setGrowth(percent: number): void {
-  if (percent !== growthPercent) setFlagsFromString(`--heap-growing-percent=${percent}`);
+  if (percent === growthPercent) return;
   growthPercent = percent;
+  setFlagsFromString(`--heap-growing-percent=${percent}`);
+  // On a busy machine, dead buffers would fill the room while they wait for V8's threads. A daemon has this flag for good.
+  if (!isDaemon) setFlagsFromString(`--${percent === 0 ? '' : 'no-'}concurrent-array-buffer-sweeping`);
 }
 
 function watchCollections(): void {

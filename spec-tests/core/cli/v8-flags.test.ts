@@ -88,9 +88,14 @@ describe("a program's long results", function () {
     expect(Number(run('long-results.ts', ['--max-old-space-size=64'], '2000000', '35'))).to.be.at.most(3);
   });
 
-  it("leave the program's own --heap-growing-percent alone", () => {
-    const options = [[], ['--heap-growing-percent=20'], ['--heap_growing_percent=20']];
-    expect(options.map((one) => run('growth-flag.ts', one))).to.deep.equal(['changed', 'kept', 'kept']);
+  it("leave the program's own flags of V8 alone", () => {
+    expect(run('growth-flag.ts', [])).to.equal('changed');
+    for (const own of [
+      '--heap-growing-percent=20',
+      '--heap_growing_percent=20',
+      '--no-concurrent-array-buffer-sweeping',
+    ])
+      expect(run('growth-flag.ts', [own]), own).to.equal('kept');
   });
 });
 
