@@ -9,7 +9,7 @@ import { CkptLibrary, CreationFlags, OpenFlags } from '../../../plugins/ckpt/ind
 import { Lab, needsLab, type Daemon } from '../../system/interop/lab.js';
 import { eventually } from '../../support/wait.js';
 import { LARGE_STATES } from './large-state/states.js';
-import { PREVIOUS_RELEASE } from '../../system/released/releases.js';
+import { OLDEST_SUPPORTED_RELEASE } from '../../system/released/releases.js';
 import { needsReleases, releasedDaemon } from '../../system/released/builds.js';
 
 const PROBE = new URL('../../../dist/spec-tests/support/turn-probe.js', import.meta.url);
@@ -152,7 +152,7 @@ async function measure(lab: Lab, what: string, change: Change): Promise<Cost> {
 
 describe('membership changes with a large state, on encrypted knet', function () {
   needsLab(this);
-  needsReleases(PREVIOUS_RELEASE.commit);
+  needsReleases(OLDEST_SUPPORTED_RELEASE.commit);
   let lab: Lab;
   afterEach(() => lab.close());
 
@@ -209,14 +209,14 @@ describe('membership changes with a large state, on encrypted knet', function ()
     });
   }
 
-  it(`exchange it with a node of ${PREVIOUS_RELEASE.version}, at a join and at a merge`, async () => {
+  it(`exchange it with a node of ${OLDEST_SUPPORTED_RELEASE.version}, at a join and at a merge`, async () => {
     lab = new Lab({ nodes: 3, transport: 'udpu', services: ['chorale/ckpt'], clientsOutside: true });
     const [one, two] = lab.start('chorale', 'chorale') as [Daemon, Daemon];
     await lab.oneRing();
     const ours = await openCheckpoint(one);
     await ours.create('before');
     const old = lab.daemon(3, 'chorale');
-    old.program = releasedDaemon(PREVIOUS_RELEASE.commit);
+    old.program = releasedDaemon(OLDEST_SUPPORTED_RELEASE.commit);
     old.start();
     await lab.oneRing();
     const theirs = await openCheckpoint(old);

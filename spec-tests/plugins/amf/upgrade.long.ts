@@ -3,18 +3,17 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { CHORALE, run } from '../../core/cli/processes.js';
 import { Lab, needsLab, type Daemon } from '../../system/interop/lab.js';
-import { PREVIOUS_RELEASE } from '../../system/released/releases.js';
+import { SUPPORTED_RELEASES } from '../../system/released/releases.js';
 import { eventually } from '../../support/wait.js';
 import { needsReleases, releasedDaemon } from '../../system/released/builds.js';
 
-const { version, commit } = PREVIOUS_RELEASE;
 const DUMMY = 'ocf:heartbeat:Dummy';
 const NOT_STORED = 'the change is not stored';
 
 describe("AMF's stored configuration beside other engines", function () {
   this.timeout(600_000);
   needsLab(this);
-  needsReleases(commit);
+  needsReleases(...SUPPORTED_RELEASES.map(({ commit }) => commit));
   let lab: Lab;
 
   const amf = (daemon: Daemon, ...words: string[]) =>
@@ -50,7 +49,7 @@ describe("AMF's stored configuration beside other engines", function () {
   });
   afterEach(() => lab.close());
 
-  it(`keeps what release ${version} has stored, and the changes during the upgrade`, async () => {
+  for (const { version, commit } of SUPPORTED_RELEASES) it(`keeps what release ${version} has stored, and the changes during the upgrade`, async () => {
     const daemons = [1, 2, 3].map((host) => lab.daemon(host, 'chorale'));
     const { program } = daemons[0]!;
     for (const daemon of daemons) daemon.program = releasedDaemon(commit);

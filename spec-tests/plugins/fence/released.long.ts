@@ -1,15 +1,18 @@
 import { expect } from 'chai';
 import { needsReleases, releasedDaemon } from '../../system/released/builds.js';
-import { PREVIOUS_RELEASE } from '../../system/released/releases.js';
+import { SUPPORTED_RELEASES } from '../../system/released/releases.js';
 import { NODES, PoweredCluster } from './powered-cluster.js';
 
 /** The work can run on the nodes 1 and 2. */
 const otherThan = (node: number): number => 3 - node;
 
-const { version, commit } = PREVIOUS_RELEASE;
+for (const { version, commit } of SUPPORTED_RELEASES)
+  describe(`fence: real daemons beside release ${version} (${commit})`, function () {
+    testRelease(this, commit);
+  });
 
-describe(`fence: real daemons beside release ${version} (${commit})`, function () {
-  this.timeout(600_000);
+function testRelease(suite: Mocha.Suite, commit: string): void {
+  suite.timeout(600_000);
   needsReleases(commit);
   let cluster: PoweredCluster;
   let old: Set<number>;
@@ -75,4 +78,4 @@ describe(`fence: real daemons beside release ${version} (${commit})`, function (
       expect(cluster.events).to.deep.equal(['fenced n1', 'fenced n2']);
     });
   }
-});
+}

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { B_01_01, SA_TIME_END, type SaError } from 'chorale/sdk';
 import { CreationFlags, MsgLibrary, OpenFlags, type MsgQueue } from '../../../plugins/msg/index.js';
 import { TestCluster } from '../../core/cli/processes.js';
-import { PREVIOUS_RELEASE } from '../../system/released/releases.js';
+import { OLDEST_SUPPORTED_RELEASE } from '../../system/released/releases.js';
 import { range } from '../../support/effort.js';
 import { eventually } from '../../support/wait.js';
 import { needsReleases, releasedDaemon } from '../../system/released/builds.js';
 
-const RELEASE = PREVIOUS_RELEASE.commit;
+const RELEASE = OLDEST_SUPPORTED_RELEASE.commit;
 const SENT = range(0, 3000);
 const ATTRIBUTES = { creationFlags: CreationFlags.PERSISTENT, size: [1e5, 1e5, 1e5, 1e5], retentionTime: 0n };
 
@@ -23,7 +23,7 @@ describe('MSG on real daemons: a reader with eight pending calls', function () {
     ['SIGTERM', true],
     ['SIGKILL', false],
   ] as const) {
-    it(`loses nothing when its daemon gets ${signal}${isMixed ? ' beside the previous release' : ''}`, async () => {
+    it(`loses nothing when its daemon gets ${signal}${isMixed ? ' beside the oldest supported release' : ''}`, async () => {
       cluster = await TestCluster.make({ nodes: 2, services: ['chorale/msg'] });
       cluster.start(1, [], {}, isMixed ? releasedDaemon(RELEASE) : undefined);
       const daemon = cluster.start(2);

@@ -4,15 +4,20 @@ import { expect } from 'chai';
 import type { ManagerStatus } from '../../../plugins/rgmanager/types.js';
 import { TestCluster, type TestDaemon } from '../../core/cli/processes.js';
 import { writeClusterConf } from '../fence/daemons.js';
-import { PREVIOUS_RELEASE } from '../../system/released/releases.js';
+import { SUPPORTED_RELEASES } from '../../system/released/releases.js';
 import { eventually } from '../../support/wait.js';
 import { releasedDaemon } from '../../system/released/builds.js';
 
 const PASSWORD = 'not-for-recordings';
 const WAIT_MS = 120_000;
 
-describe(`the resource manager in a rolling upgrade from release ${PREVIOUS_RELEASE.version}`, function () {
-  this.timeout(1_800_000);
+for (const { version, commit } of SUPPORTED_RELEASES)
+  describe(`the resource manager in a rolling upgrade from release ${version}`, function () {
+    testRelease(this, commit);
+  });
+
+function testRelease(suite: Mocha.Suite, commit: string): void {
+  suite.timeout(1_800_000);
   let cluster: TestCluster;
   const daemons = new Map<number, TestDaemon>();
   const fileOf = (name: string): string => join(cluster.directory, name);
@@ -94,7 +99,7 @@ esac
 
   it('adopts a frozen service and that of a killed daemon, and then stops by its records', async () => {
     configure(1, 'old');
-    await start([1, 2, 3], releasedDaemon(PREVIOUS_RELEASE.commit));
+    await start([1, 2, 3], releasedDaemon(commit));
     await request(1, 'enable', 'web', 'n1');
     await request(1, 'freeze', 'web');
     await stop(1);
@@ -132,4 +137,4 @@ esac
     );
     expect(files.map(fileOf).filter(hasPassword)).to.deep.equal([]);
   });
-});
+}

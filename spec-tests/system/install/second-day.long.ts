@@ -23,7 +23,7 @@ const TIMEOUTS = '--set totem.host_timeout=5000 --set totem.token=6000';
 const netlab = (...words: (string | number)[]): string =>
   execFileSync(join(CHECKOUT, 'spec-tests/support/lab/netlab'), words.map(String), { encoding: 'utf8' });
 
-describe('a cluster in use, from the Debian package of the previous release, by the commands of the manual', function () {
+describe(`a cluster in use, from the Debian package of ${OLDEST_SUPPORTED_RELEASE.version}, by the commands of the manual`, function () {
   this.timeout(1_200_000);
   // Each test goes on from where the one before it has left the cluster.
   this.bail(true);

@@ -38,7 +38,7 @@ import { needsLab, type Kind } from '../interop/lab.js';
 import type { Engine, WatchedCluster } from '../interop/watched-cluster.js';
 import { eventually } from '../../support/wait.js';
 import { ManagedResource, type Policy } from './managed-resource.js';
-import { PREVIOUS_RELEASE } from '../released/releases.js';
+import { OLDEST_SUPPORTED_RELEASE } from '../released/releases.js';
 import { needsReleases, releasedDaemon } from '../released/builds.js';
 
 const CHORALE = fileURLToPath(new URL('../../../dist/core/cli/chorale.js', import.meta.url));
@@ -76,7 +76,7 @@ const median = (values: readonly number[]): number => [...values].sort((a, b) =>
 describe('failure detection on laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
-  needsReleases(PREVIOUS_RELEASE.commit);
+  needsReleases(OLDEST_SUPPORTED_RELEASE.commit);
   const start = useClusters();
 
   const startIn = ({ engine, leases }: Mode, settings: Settings = PCS): Promise<WatchedCluster> =>
@@ -398,10 +398,10 @@ describe('failure detection on laboratory hosts', function () {
     const others = new Map<string, Engine>([['Corosync', 'corosync']]);
     before(function () {
       this.timeout(1_800_000);
-      others.set(PREVIOUS_RELEASE.version, { program: releasedDaemon(PREVIOUS_RELEASE.commit) });
+      others.set(OLDEST_SUPPORTED_RELEASE.version, { program: releasedDaemon(OLDEST_SUPPORTED_RELEASE.commit) });
     });
 
-    for (const name of ['Corosync', PREVIOUS_RELEASE.version]) {
+    for (const name of ['Corosync', OLDEST_SUPPORTED_RELEASE.version]) {
       for (const leases of [false, true]) {
         for (const count of [1, 2]) {
           it(`${count} of 3 nodes run ${name}, ${leases ? 'with' : 'without'} host_timeout${markOf(leases)}`, async () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
 import { needsReleases } from '../released/builds.js';
-import { PREVIOUS_RELEASE } from '../released/releases.js';
+import { SUPPORTED_RELEASES } from '../released/releases.js';
 import { endProcess } from '../../support/end-process.js';
 import { eventually } from '../../support/wait.js';
 import { TODAY, programOf } from './daemons/host.js';
@@ -15,14 +15,19 @@ import { raiseSessionPriority } from './daemons/session-priority.js';
 import { PATIENCE_MS } from './daemons/workloads.js';
 import { PROCEDURES } from './procedures.js';
 
-describe(`a rolling upgrade from ${PREVIOUS_RELEASE.version} on real daemons`, function () {
-  needsLab(this);
-  raiseSessionPriority(this, -10);
-  needsReleases(PREVIOUS_RELEASE.commit);
-  this.timeout(1_800_000);
+for (const { version, commit } of SUPPORTED_RELEASES)
+  describe(`a rolling upgrade from ${version} on real daemons`, function () {
+    testRelease(this, commit);
+  });
+
+function testRelease(suite: Mocha.Suite, commit: string): void {
+  needsLab(suite);
+  raiseSessionPriority(suite, -10);
+  needsReleases(commit);
+  suite.timeout(1_800_000);
 
   it('holds under load, with AMF, fencing, a deployed service and a satellite', async () => {
-    const procedure = PROCEDURES.find(({ beginsWith }) => beginsWith === PREVIOUS_RELEASE.commit)!;
+    const procedure = PROCEDURES.find(({ beginsWith }) => beginsWith === commit)!;
     const logs = mkdtempSync(join(tmpdir(), 'chorale-procedure-'));
     const operator = new RealOperator({ size: 3, hasDevice: false }, procedure, logs);
     const satellite = operator.spare;
@@ -60,4 +65,4 @@ describe(`a rolling upgrade from ${PREVIOUS_RELEASE.version} on real daemons`, f
     }
     rmSync(logs, { recursive: true });
   });
-});
+}

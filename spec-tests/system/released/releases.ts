@@ -74,10 +74,10 @@ export const RELEASES: readonly Release[] = [
 /** Their programs must keep working, and their daemons must share a ring with today's. Their folders also have their `.proto` files. */
 export const SUPPORTED_RELEASES = RELEASES.filter((each): each is Release & { report: string } => 'report' in each);
 
-/** The release from which most clusters upgrade. */
+/** The baseline of the tests that compare times. */
 export const PREVIOUS_RELEASE = RELEASES.at(-1)!;
 
-/** For the tests of a limit or a behaviour that later releases no longer have. */
+/** It differs most from today's code, so a test that has time for only one release takes it. */
 export const OLDEST_SUPPORTED_RELEASE = SUPPORTED_RELEASES[0]!;
 
 /** The newest release whose daemons are refused. */

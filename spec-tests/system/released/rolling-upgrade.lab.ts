@@ -3,13 +3,13 @@
 import { needsLab } from '../interop/lab.js';
 import { LoadedCluster } from '../../core/replication/durable/daemons/loaded-cluster.js';
 import { needsReleases } from './builds.js';
-import { PREVIOUS_RELEASE } from './releases.js';
+import { OLDEST_SUPPORTED_RELEASE } from './releases.js';
 import { upgradeUnderLoad } from './rolling-upgrade.js';
 
-describe(`a rolling upgrade of three daemons from release ${PREVIOUS_RELEASE.version}`, function () {
+describe(`a rolling upgrade of three daemons from release ${OLDEST_SUPPORTED_RELEASE.version}`, function () {
   needsLab(this);
   this.timeout(600_000);
-  needsReleases(PREVIOUS_RELEASE.commit);
+  needsReleases(OLDEST_SUPPORTED_RELEASE.commit);
   let cluster: LoadedCluster;
   afterEach(function () {
     return cluster.close(this.currentTest!);
@@ -17,6 +17,6 @@ describe(`a rolling upgrade of three daemons from release ${PREVIOUS_RELEASE.ver
 
   it('keeps serving, loses no write or job, and has one holder of a lock', async () => {
     cluster = new LoadedCluster({ nodes: 3 });
-    await upgradeUnderLoad(cluster, PREVIOUS_RELEASE, [2, 1, 3]);
+    await upgradeUnderLoad(cluster, OLDEST_SUPPORTED_RELEASE, [2, 1, 3]);
   });
 });

@@ -37,7 +37,8 @@ async function storeServices(cluster: TestCluster): Promise<void> {
   for (let i = 0; i < 14; i++) await grow();
   await store('snapshot');
   expect(hasSnapshot()).to.equal(false);
-  while (!hasSnapshot()) await grow();
+  for (let i = 0; i < 1000 && !hasSnapshot(); i++) await grow();
+  expect(hasSnapshot(), 'a snapshot after 500 MiB of log').to.equal(true);
   await store('log');
   const backup = await run(join(program, '../chorale.js'), ['-i', 'n1', 'backup', file('backup')], cluster.env);
   expect(backup.code, backup.stderr).to.equal(0);

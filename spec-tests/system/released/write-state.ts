@@ -24,7 +24,8 @@ async function storeSamples(client: Chorale.Cluster, stateDirectory: string): Pr
   for (let i = 0; i < 28; i++) await grow();
   expect(hasSnapshot()).to.equal(false);
   const first = await storeSample(client, 'snapshot');
-  while (!hasSnapshot()) await grow();
+  for (let i = 0; i < 1000 && !hasSnapshot(); i++) await grow();
+  expect(hasSnapshot(), 'a snapshot after 500 MiB of log').to.equal(true);
   return [first, await storeSample(client, 'log')];
 }
 

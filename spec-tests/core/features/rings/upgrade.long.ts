@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { configurationText } from '../../../system/interop/lab-configuration.js';
 import { Lab, needsLab, type Client, type Daemon } from '../../../system/interop/lab.js';
-import { PREVIOUS_RELEASE } from '../../../system/released/releases.js';
+import { SUPPORTED_RELEASES } from '../../../system/released/releases.js';
 import { eventually } from '../../../support/wait.js';
 import { needsReleases, releasedDaemon } from '../../../system/released/builds.js';
 import { PATIENCE_MS, connected, viewOf } from './ring-views.js';
@@ -13,11 +13,15 @@ const SHARED = { transport: 'udpu', token: 5000 } as const;
 const HOSTS = [1, 2, 3, 4, 5, 6];
 const ORDERS = { 'gateways first, ring by ring': HOSTS, 'members first, the rings in turns': [6, 3, 5, 2, 4, 1] };
 
-describe(`a rolling upgrade of two rings from release ${PREVIOUS_RELEASE.version}, under traffic`, function () {
-  const { commit } = PREVIOUS_RELEASE;
-  needsLab(this);
+for (const { version, commit } of SUPPORTED_RELEASES)
+  describe(`a rolling upgrade of two rings from release ${version}, under traffic`, function () {
+    testRelease(this, commit);
+  });
+
+function testRelease(suite: Mocha.Suite, commit: string): void {
+  needsLab(suite);
   needsReleases(commit);
-  this.timeout(1_200_000);
+  suite.timeout(1_200_000);
   let lab: Lab;
   let sending: NodeJS.Timeout;
   /** Each step has its own message length, because a new program numbers its messages from 0 again. */
@@ -140,4 +144,4 @@ describe(`a rolling upgrade of two rings from release ${PREVIOUS_RELEASE.version
       await listIs('news');
     });
   }
-});
+}

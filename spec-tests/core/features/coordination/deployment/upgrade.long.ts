@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { needsReleases, releasedDaemon } from '../../../../system/released/builds.js';
-import { PREVIOUS_RELEASE } from '../../../../system/released/releases.js';
+import { SUPPORTED_RELEASES } from '../../../../system/released/releases.js';
 import { range } from '../../../../support/effort.js';
 import { ManagedDaemons, counterSource } from './managed-daemons.js';
 
 const NODES = [1, 2, 3];
 const CALL_INTERVAL_MS = 50;
 
-describe(`deployed services in a rolling upgrade from release ${PREVIOUS_RELEASE.version}`, () =>
-  testUpgrade(PREVIOUS_RELEASE.commit));
+for (const { version, commit } of SUPPORTED_RELEASES)
+  describe(`deployed services in a rolling upgrade from release ${version}`, () => testUpgrade(commit));
 
 function testUpgrade(commit: string): void {
   let rig: ManagedDaemons;
