@@ -33,6 +33,12 @@ const STEPS: readonly Step[] = [
       'turn encryption on, or write "secauth: off" in totem (<totem secauth="off"/> in a cluster.conf), on every node',
   },
   {
+    applies: (config) => readsClusterConfFile(config) && exposureOf(config) !== undefined,
+    text:
+      "a node that has missed a reload now has no quorum while its cluster.conf differs from the majority's, and cannot fetch " +
+      'theirs on this ring: make the files of all nodes equal before the upgrade',
+  },
+  {
     applies: ({ system }) => system.stateDir === system.standardDirs?.corosync,
     unlessWarned: /the node keeps its data in/,
     text:
@@ -120,7 +126,7 @@ const STEPS: readonly Step[] = [
       'write autostart="0" in the service',
   },
   {
-    applies: (config) => runsClusterConf(config) && isAbsolute(config.file) && exposureOf(config) === undefined,
+    applies: (config) => readsClusterConfFile(config) && exposureOf(config) === undefined,
     text: "a node that joins with an older cluster.conf now replaces it with the members' file: keep the files of all nodes equal",
   },
   {
@@ -203,6 +209,10 @@ function hasServedInMinority(config: ClusterConfig): boolean {
   const hasData = loads(config, 'ckpt', 'evt', 'lck', 'msg');
   if (config.quorum.provider === 'none') return setting !== 'no' && (hasData || loads(config, 'amf'));
   return setting === 'at_start' && hasData;
+}
+
+function readsClusterConfFile(config: ClusterConfig): boolean {
+  return runsClusterConf(config) && isAbsolute(config.file);
 }
 
 function loads({ services }: ClusterConfig, ...plugins: string[]): boolean {

@@ -32,6 +32,7 @@ function conf(
 const xml = (more = '', inNode = ''): string =>
   clusterConf(`<cman transport="udpu"/><logging to_logfile="no"/>${more}`, { nodes: nodeElements(3, inNode) });
 const NO_KEY = 'without encryption';
+const EQUAL = 'make the files of all nodes equal';
 const DEVICES = '<fencedevices><fencedevice name="d" agent="fence_dummy"/></fencedevices>';
 const METHOD = '<fence><method name="m"><device name="d"/></method></fence>';
 const LISTED = '<service name="chorale/fence"/><service name="chorale/rgmanager"/>';
@@ -92,13 +93,13 @@ const FILES: readonly (readonly [string, string, ...string[]])[] = [
     '0600',
   ],
   ['a key with the name of a document', conf(block('cluster', 'document: text'))],
-  ['a cluster.conf', xml(), NO_KEY],
+  ['a cluster.conf', xml(), NO_KEY, EQUAL],
   ['a cluster.conf with a key', xml('<totem keyfile="/key"/>'), 'keep the files'],
-  ['a cluster.conf with at_start', xml('<ais require_quorum="at_start"/>'), NO_KEY, 'minority'],
-  ['a quorum disk', xml('<quorumd label="q"/>'), NO_KEY, 'quorum disk'],
-  ['implied plugins', xml(`${DEVICES}<rm><service name="s"/></rm>`, METHOD), NO_KEY, '<fence> methods', '<rm disabled'],
-  ['listed plugins', xml(`${LISTED}${DEVICES}<rm><service name="s"/></rm>`, METHOD), NO_KEY],
-  ['a server', xml(`${LISTED}<rm><service name="s"><apache name="a"/></service></rm>`), NO_KEY, 'autostart'],
+  ['a cluster.conf with at_start', xml('<ais require_quorum="at_start"/>'), NO_KEY, EQUAL, 'minority'],
+  ['a quorum disk', xml('<quorumd label="q"/>'), NO_KEY, EQUAL, 'quorum disk'],
+  ['implied plugins', xml(`${DEVICES}<rm><service name="s"/></rm>`, METHOD), NO_KEY, EQUAL, '<fence> methods', '<rm disabled'],
+  ['listed plugins', xml(`${LISTED}${DEVICES}<rm><service name="s"/></rm>`, METHOD), NO_KEY, EQUAL],
+  ['a server', xml(`${LISTED}<rm><service name="s"><apache name="a"/></service></rm>`), NO_KEY, EQUAL, 'autostart'],
   [
     'Corosync 1 with members and a cluster section',
     block(
