@@ -1,14 +1,22 @@
-/** Lets a client library collect buffers, and prints whether it has changed V8's flags. */
+/** Lets a client library or a service's process collect buffers. Prints the flags of V8 that it sets, then and a minute later. */
 import { syncBuiltinESMExports } from 'node:module';
+import { mock } from 'node:test';
 import v8 from 'node:v8';
-import { collectBuffersAfter } from '../../../core/platform/buffer-collection.js';
+import { collectBuffersAfter, collectBuffersEarly } from '../../../core/platform/buffer-collection.js';
 
-const { getHeapStatistics } = v8;
+const { getHeapStatistics, setFlagsFromString } = v8;
+const flags: string[] = [];
 let buffers = 0;
 // The loader of sources has a heap that the library would leave alone.
 v8.getHeapStatistics = () => ({ ...getHeapStatistics(), used_heap_size: 0, external_memory: (buffers += 2 ** 24) });
+v8.setFlagsFromString = (flag) => {
+  if (!flag.endsWith('expose-gc')) flags.push(flag.replace(/=[1-3]00$/, '=N'));
+  setFlagsFromString(flag);
+};
 syncBuiltinESMExports();
-// The tag depends on the values of all flags.
-const before = v8.cachedDataVersionTag();
+mock.timers.enable({ apis: ['setTimeout'] });
+if (process.argv[2] === 'service') collectBuffersEarly();
 for (let message = 0; message < 4; message++) collectBuffersAfter(2 ** 20);
-console.log(v8.cachedDataVersionTag() === before ? 'kept' : 'changed');
+const during = [...new Set(flags.splice(0))];
+mock.timers.tick(60_000);
+console.log(JSON.stringify({ during, after: flags }));

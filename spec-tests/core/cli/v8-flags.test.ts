@@ -88,14 +88,31 @@ describe("a program's long results", function () {
     expect(Number(run('long-results.ts', ['--max-old-space-size=64'], '2000000', '35'))).to.be.at.most(3);
   });
 
+  const flagsOf = (options: string[], role = 'program'): Record<'during' | 'after', string[]> =>
+    JSON.parse(run('growth-flag.ts', options, role)) as Record<'during' | 'after', string[]>;
+  const WIDE = ['--heap-growing-percent=N', '--no-concurrent-array-buffer-sweeping'];
+
+  it('change two flags of V8, and restore them afterwards', () => {
+    const after = ['--heap-growing-percent=0', '--concurrent-array-buffer-sweeping'];
+    expect(flagsOf([])).to.deep.equal({ during: WIDE, after });
+  });
+
+  it("change them in a service's process too, which keeps sweeping on its own thread", () => {
+    const { during, after } = flagsOf([], 'service');
+    expect(during).to.deep.equal(WIDE);
+    expect(after).not.to.include('--concurrent-array-buffer-sweeping');
+  });
+
   it("leave the program's own flags of V8 alone", () => {
-    expect(run('growth-flag.ts', [])).to.equal('changed');
     for (const own of [
       '--heap-growing-percent=20',
       '--heap_growing_percent=20',
       '--no-concurrent-array-buffer-sweeping',
+      '--single-threaded',
+      '--single_threaded_gc',
+      '--predictable',
     ])
-      expect(run('growth-flag.ts', [own]), own).to.equal('kept');
+      expect(flagsOf([own]), own).to.deep.equal({ during: [], after: [] });
   });
 });
 
