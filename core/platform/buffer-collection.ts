@@ -28,7 +28,8 @@ const CHECK_BYTES = MIB;
 const MAX_PROGRAM_HEAP_BYTES = 64 * MIB;
 /** V8 leaves at most half of the distance to the heap's limit as room, whatever the flag says. The limit includes the new space. */
 const MIN_WIDENED_LIMIT_BYTES = 256 * MIB;
-const WIDENING_FLAGS = /^--?(heap[-_]growing[-_]percent|(no[-_]?)?concurrent[-_]array[-_]buffer[-_]sweeping)\b/;
+/** The two flags that `setGrowth` changes, and those that imply a value for one of them. */
+const WIDENING_FLAGS = /^--?(no-?)?(heap-growing-percent|concurrent-array-buffer-sweeping|single-threaded|predictable)\b/;
 /** See `setV8Flags`. */
 const DAEMON_GROWTH_PERCENT = 100;
 
@@ -102,7 +103,7 @@ function provideRoom(): number {
 
 /** Node.js refuses these flags in NODE_OPTIONS. */
 function mayWidenProgramRoom(): boolean {
-  const hasOwnFlag = process.execArgv.some((option) => WIDENING_FLAGS.test(option));
+  const hasOwnFlag = process.execArgv.some((option) => WIDENING_FLAGS.test(option.replaceAll('_', '-')));
   return !hasOwnFlag && getHeapStatistics().heap_size_limit >= MIN_WIDENED_LIMIT_BYTES;
 }
 
@@ -110,8 +111,8 @@ function setGrowth(percent: number): void {
   if (percent === growthPercent) return;
   growthPercent = percent;
   setFlagsFromString(`--heap-growing-percent=${percent}`);
-  // On a busy machine, dead buffers would fill the room while they wait for V8's threads. A daemon has this flag for good.
-  if (!isDaemon) setFlagsFromString(`--${percent === 0 ? '' : 'no-'}concurrent-array-buffer-sweeping`);
+  // On a busy machine, dead buffers would fill the room while they wait for V8's threads.
+  setFlagsFromString(`--${percent === 0 ? '' : 'no-'}concurrent-array-buffer-sweeping`);
 }
 
 function watchCollections(): void {
