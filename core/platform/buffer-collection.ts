@@ -29,7 +29,8 @@ const MAX_PROGRAM_HEAP_BYTES = 64 * MIB;
 /** V8 leaves at most half of the distance to the heap's limit as room, whatever the flag says. The limit includes the new space. */
 const MIN_WIDENED_LIMIT_BYTES = 256 * MIB;
 /** The two flags that `setGrowth` changes, and those that imply a value for one of them. */
-const WIDENING_FLAGS = /^--?(no-?)?(heap-growing-percent|concurrent-array-buffer-sweeping|single-threaded|predictable)\b/;
+const WIDENING_FLAGS =
+  /^--?(no-?)?(heap-growing-percent|concurrent-array-buffer-sweeping|single-threaded|predictable)\b/;
 /** See `setV8Flags`. */
 const DAEMON_GROWTH_PERCENT = 100;
 

@@ -49,30 +49,31 @@ describe("AMF's stored configuration beside other engines", function () {
   });
   afterEach(() => lab.close());
 
-  for (const { version, commit } of SUPPORTED_RELEASES) it(`keeps what release ${version} has stored, and the changes during the upgrade`, async () => {
-    const daemons = [1, 2, 3].map((host) => lab.daemon(host, 'chorale'));
-    const { program } = daemons[0]!;
-    for (const daemon of daemons) daemon.program = releasedDaemon(commit);
-    for (const daemon of daemons) daemon.start();
-    await runs('shop');
-    const steps = [
-      { words: ['load', fileOf('larger.json', 'shop', 'blog')], running: ['shop', 'blog'] },
-      { words: ['lock', 'safApp=shop'], running: ['blog'] },
-      { words: ['load', fileOf('all.json', 'shop', 'blog', 'wiki')], running: ['blog', 'wiki'] },
-    ];
-    for (const [at, { words, running }] of steps.entries()) {
-      expect(await change(daemons[0]!, ...words)).not.to.include(NOT_STORED);
-      await runs(...running);
-      const daemon = daemons[at]!;
-      await daemon.stop();
-      daemon.program = program;
-      daemon.start();
-      await lab.oneRing();
-      await runs(...running);
-    }
-    await cutPower(daemons);
-    await runs('blog', 'wiki');
-  });
+  for (const { version, commit } of SUPPORTED_RELEASES)
+    it(`keeps what release ${version} has stored, and the changes during the upgrade`, async () => {
+      const daemons = [1, 2, 3].map((host) => lab.daemon(host, 'chorale'));
+      const { program } = daemons[0]!;
+      for (const daemon of daemons) daemon.program = releasedDaemon(commit);
+      for (const daemon of daemons) daemon.start();
+      await runs('shop');
+      const steps = [
+        { words: ['load', fileOf('larger.json', 'shop', 'blog')], running: ['shop', 'blog'] },
+        { words: ['lock', 'safApp=shop'], running: ['blog'] },
+        { words: ['load', fileOf('all.json', 'shop', 'blog', 'wiki')], running: ['blog', 'wiki'] },
+      ];
+      for (const [at, { words, running }] of steps.entries()) {
+        expect(await change(daemons[0]!, ...words)).not.to.include(NOT_STORED);
+        await runs(...running);
+        const daemon = daemons[at]!;
+        await daemon.stop();
+        daemon.program = program;
+        daemon.start();
+        await lab.oneRing();
+        await runs(...running);
+      }
+      await cutPower(daemons);
+      await runs('blog', 'wiki');
+    });
 
   it('runs its file where Corosync has the majority, and refuses changes', async () => {
     const daemons = lab.start('chorale', 'corosync', 'corosync');

@@ -97,7 +97,14 @@ const FILES: readonly (readonly [string, string, ...string[]])[] = [
   ['a cluster.conf with a key', xml('<totem keyfile="/key"/>'), 'keep the files'],
   ['a cluster.conf with at_start', xml('<ais require_quorum="at_start"/>'), NO_KEY, EQUAL, 'minority'],
   ['a quorum disk', xml('<quorumd label="q"/>'), NO_KEY, EQUAL, 'quorum disk'],
-  ['implied plugins', xml(`${DEVICES}<rm><service name="s"/></rm>`, METHOD), NO_KEY, EQUAL, '<fence> methods', '<rm disabled'],
+  [
+    'implied plugins',
+    xml(`${DEVICES}<rm><service name="s"/></rm>`, METHOD),
+    NO_KEY,
+    EQUAL,
+    '<fence> methods',
+    '<rm disabled',
+  ],
   ['listed plugins', xml(`${LISTED}${DEVICES}<rm><service name="s"/></rm>`, METHOD), NO_KEY, EQUAL],
   ['a server', xml(`${LISTED}<rm><service name="s"><apache name="a"/></service></rm>`), NO_KEY, EQUAL, 'autostart'],
   [
