@@ -266,6 +266,7 @@ export function planOf(options: PlanOptions): Job[] {
     // The cost of an idle node depends on the transport, not on the number of nodes.
     if (section === 'knet' || section === 'sealed') add(section, other, otherRuns, idle);
   }
+  add('sealed', ENCRYPTED_RING, mainRuns, { kind: 'request and reply', size: 64, count: PINGS });
   add('pinned', PINNED_RING, mainRuns, ...floods(shorter), { kind: 'ping', size: 64, count: PINGS });
   for (const on of [MAIN_RING, ENCRYPTED_RING]) {
     add('start', on, mainRuns, { kind: 'first pings', size: 64, count: FIRST_PINGS }, { kind: 'start' });
