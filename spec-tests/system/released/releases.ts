@@ -69,6 +69,17 @@ export const RELEASES: readonly Release[] = [
     hasKeptResults: true,
     hasEffects: true,
   },
+  {
+    version: '0.8.0',
+    commit: '389c8fe9',
+    report: '389c8fe9.json',
+    hasClusterMap: true,
+    hasDurableState: true,
+    hasServiceState: true,
+    hasDeployments: true,
+    hasKeptResults: true,
+    hasEffects: true,
+  },
 ];
 
 /** Their programs must keep working, and their daemons must share a ring with today's. Their folders also have their `.proto` files. */
