@@ -14,8 +14,19 @@ const FLUSH_MS = 1000;
 /** Size of the end block. */
 const END_BYTES = BLOCK_HEADER_BYTES + 16;
 
-/** `close` does not wait for a disk whose current write has taken longer than this. */
-const HANGS_MS = 1000;
+/**
+ * The disk hangs if one write has outlasted this many flushes. Elapsed time cannot show that: a stalled event loop does not see a
+ * write's result either, and a recording matters most then. The loop polls for results between any two flushes.
+ */
+const HUNG_FLUSHES = 2;
+
+/** The signature of `fs.writev`. */
+export type WriteBlocks = (
+  file: number,
+  blocks: readonly Uint8Array[],
+  position: number,
+  done: (error: NodeJS.ErrnoException | null, written: number) => void,
+) => void;
 
 interface Writing {
   readonly block: Buffer;
@@ -48,7 +59,7 @@ export class BlockFile {
   /** Pending blocks, oldest first; the first `inFlight` of them are being written. */
   private readonly writing: Writing[] = [];
   private inFlight = 0;
-  private sinceMs = 0;
+  private flushesInFlight = 0;
   private readonly timer: NodeJS.Timeout;
 
   /**
@@ -60,9 +71,13 @@ export class BlockFile {
     readonly path: string,
     private readonly limit: number,
     private readonly stopped: (reason: StopReason, text: string) => void,
+    private readonly writeBlocks: WriteBlocks = writev,
   ) {
     this.file = createRecorderFile(path, MAGIC);
-    this.timer = setInterval(() => this.flush(), FLUSH_MS).unref();
+    this.timer = setInterval(() => {
+      if (this.inFlight > 0) this.flushesInFlight++;
+      this.flush();
+    }, FLUSH_MS).unref();
   }
 
   /** The current file size. */
@@ -121,7 +136,6 @@ export class BlockFile {
   stop(reason: StopReason, text: string): void {
     if (this.stopReason !== undefined) return;
     this.stopReason = reason;
-    clearInterval(this.timer);
     const end = Buffer.alloc(END_BYTES);
     end.write(reason, BLOCK_HEADER_BYTES, 'latin1');
     this.send(end, END_BLOCK, BLOCK_HEADER_BYTES + reason.length);
@@ -129,11 +143,11 @@ export class BlockFile {
     if (reason !== 'closed') this.stopped(reason, text);
   }
 
-  /** Writes all pending blocks synchronously, for use at process exit. */
+  /** Writes all pending blocks synchronously, for use at process exit, unless the disk hangs. */
   close(): void {
     this.flush();
     this.stop('closed', '');
-    if (this.inFlight > 0 && performance.now() - this.sinceMs > HANGS_MS) return;
+    if (this.flushesInFlight >= HUNG_FLUSHES) return;
     try {
       for (const { block, length, position } of this.writing) writeSync(this.file, block, 0, length, position);
     } catch {
@@ -187,9 +201,10 @@ export class BlockFile {
       .slice(0, turn < 0 ? undefined : turn)
       .map(({ block, length }) => block.subarray(0, length));
     this.inFlight = blocks.length;
-    this.sinceMs = performance.now();
     const total = blocks.reduce((sum, block) => sum + block.length, 0);
-    writev(this.file, blocks, this.writing[0]!.position, (error, written) => this.written(total, error, written));
+    this.writeBlocks(this.file, blocks, this.writing[0]!.position, (error, written) =>
+      this.written(total, error, written),
+    );
   }
 
   private written(total: number, error: NodeJS.ErrnoException | null, written: number): void {
@@ -197,7 +212,7 @@ export class BlockFile {
       this.pendingBytes -= block.length;
       if (block.length === BLOCK_BYTES) this.idle.push(block);
     }
-    this.inFlight = 0;
+    this.inFlight = this.flushesInFlight = 0;
     if (error !== null || written < total) {
       this.stop(
         'write failed',
@@ -206,6 +221,9 @@ export class BlockFile {
     }
     this.write();
     // The last write has completed.
-    if (this.stopReason !== undefined && this.inFlight === 0) close(this.file, () => undefined);
+    if (this.stopReason !== undefined && this.inFlight === 0) {
+      clearInterval(this.timer);
+      close(this.file, () => undefined);
+    }
   }
 }

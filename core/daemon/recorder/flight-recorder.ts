@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../base/clock.js';
 import type { LogRecord } from '../../client/protocol/overview.js';
 import type { FrameMemory } from '../../totem/net/frame-memory.js';
 import type { FrameBatch } from '../../totem/net/transport.js';
-import { BlockFile } from './block-file.js';
+import { BlockFile, type WriteBlocks } from './block-file.js';
 import { OUTPUTS, Tag, toJson, type Mark, type RecordingHeader, type StopReason } from './format.js';
 import { OutputDigest } from './output-digest.js';
 
@@ -32,6 +32,8 @@ export interface FlightRecorderOptions {
   readonly lines?: (after: number, limit: number) => readonly LogRecord[];
   /** Called with a log line if the recording stops before the node does. */
   readonly stopped: (text: string) => void;
+  /** The default is `fs.writev`. */
+  readonly writeBlocks?: WriteBlocks;
 }
 
 export interface FlightRecorderStatus {
@@ -80,11 +82,12 @@ export class FlightRecorder {
     const { clock, frames, header, limit } = options;
     this.raw = clock;
     this.outside = new Set(header.outside);
-    this.file = new BlockFile(options.file, limit, (reason, text) => {
+    const stopped = (reason: StopReason, text: string): void => {
       this.on = false;
       const rest = `${options.file} can be replayed up to here; the node keeps running`;
       options.stopped(`the flight recorder has stopped (${reason}): ${text}. ${rest}.`);
-    });
+    };
+    this.file = new BlockFile(options.file, limit, stopped, options.writeBlocks);
     this.lastUs = this.readUs();
     this.digestUs = this.startUs = this.lastUs;
     this.lines = options.lines;

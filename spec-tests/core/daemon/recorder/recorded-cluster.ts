@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writevSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger, type LoggerOf } from '../../../../core/base/logger.js';
@@ -55,6 +55,8 @@ export class RecordedCluster extends TestCluster {
         composition: nodeId,
       },
       stopped: (text) => this.stops.push(text),
+      // A simulation gives the event loop no turn, and its recording must not depend on the speed of the real disk.
+      writeBlocks: (file, blocks, position, done) => done(null, writevSync(file, blocks, position)),
     });
     this.recorders.set(nodeId, recorder);
     return new RecordedNode(bindings, recorder);

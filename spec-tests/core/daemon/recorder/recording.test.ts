@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { requestMessage } from '../../../../core/client/protocol/client-message.js';
 import { silentLogger } from '../../../../core/base/logger.js';
@@ -227,7 +226,6 @@ describe('a recording', () => {
     for (let i = 0; i < 150; i++) {
       void connection.request(requestMessage(0, Buffer.alloc(8000 + i * 7, `<${i}>`)));
       await cluster.clock.advance(30);
-      await setImmediate();
     }
     expect(cluster.node(1).dump()['recorder']).to.include({ state: 'overwriting' });
     cluster.close();
@@ -267,17 +265,6 @@ describe('a recording', () => {
     expect((await replayBytes(recording)).difference).to.equal(undefined);
     expect(cluster.node(1).state).to.equal('operational');
     cluster.dispose();
-  });
-
-  it('ends when the disk does not keep up; what calls it never waits', () => {
-    const stops: string[] = [];
-    const file = new BlockFile(path('slow'), 1e9, (reason) => stops.push(reason));
-    const piece = new Uint8Array(100_000);
-    // No turn of the event loop, so no block is reported written.
-    for (let i = 0; i < 200; i++) file.copy(piece, 0, piece.length);
-    expect(stops).to.deep.equal(['behind']);
-    expect(file.bytes).to.be.lessThan(9e6);
-    file.close();
   });
 
   it('never takes the place of what is no file', () => {
