@@ -30,6 +30,8 @@ export interface Carrier extends EventBuffer {
   readonly waiting: number;
   /** The number of unread requests, if known; Infinity if they are enough for a token visit. */
   readonly unread?: number;
+  /** Missing if it is unknown. */
+  readonly hasUnreadEvents?: boolean;
   /** The requests that the poller reported are not read now, and it will not report them again. Missing if `more` stays true anyway. */
   postpone?(): void;
   /** The client has closed its socket, and writes no more. */

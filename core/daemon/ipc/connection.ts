@@ -28,6 +28,8 @@ export interface ConnectionHost {
   readonly requestsAtOnce: number;
   /** The connection has queued messages: schedule a `flush`. */
   queued(connection: Connection): void;
+  /** The client has got the first event since its last request, and not at once. */
+  answered(connection: Connection): void;
   /** The client lags behind its group, or holds it. */
   fellBehind(connection: Connection): void;
   /** The connection is `ready`: schedule a `serve`. */
@@ -77,6 +79,8 @@ export class Connection implements ClientChannel, Multicaster {
   private lastBytes = 0;
   /** The service knows that the client is gone, and that its last requests wait. */
   private isExiting = false;
+  /** The client has got no event since its last request. */
+  private hasAsked = false;
   private flowControl: number = FlowControl.OPEN;
   /** The client may send, but its requests stay unread. */
   private isDeferred = false;
@@ -179,7 +183,7 @@ export class Connection implements ClientChannel, Multicaster {
     return this.open && !this.blocked && this.carrier?.more === true;
   }
 
-  /** The client can send multicasts without waiting for anything. Any other client waits for its replies, so a pause only delays it. */
+  /** The client can send multicasts without waiting for anything. Any other client waits for its replies. */
   get canFlood(): boolean {
     return this.port?.hasBulk === true;
   }
@@ -187,6 +191,10 @@ export class Connection implements ClientChannel, Multicaster {
   /** The request that was read last waits for room in the ring's queue. */
   get waitsForRing(): boolean {
     return this.held >= 0;
+  }
+
+  get hasUnreadEvents(): boolean {
+    return this.carrier?.hasUnreadEvents === true;
   }
 
   /** Requests that wait in shared memory. */
@@ -227,6 +235,8 @@ export class Connection implements ClientChannel, Multicaster {
   event(parts: readonly Uint8Array[], joined = false, shared?: SharedEvent): void {
     if (!this.isWritable) return;
     this.counts.events++;
+    if (this.hasAsked && !this.host.handling) this.host.answered(this);
+    this.hasAsked = false;
     this.backlog.event(this.carrier, parts, joined, shared);
     // It would stay at the head of the queue for ever.
     if (this.backlog.events.length > 0 && lengthOf(parts) > this.maxMessage)
@@ -351,6 +361,7 @@ export class Connection implements ClientChannel, Multicaster {
       this.host.remove(this);
       return false;
     }
+    this.hasAsked = !this.canFlood;
     this.counts.requests += carrier.merged || 1;
     this.backlog.throttle.requested(length);
     this.applyThrottle();

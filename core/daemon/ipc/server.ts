@@ -32,6 +32,7 @@ import type { Cpus } from '../../platform/cpus.js';
 import { Handshakes, type ConnectionRequest } from './handshakes.js';
 import { RecentClients } from './recent-clients.js';
 import { RateControl } from './rate-control.js';
+import { ReplyPauses } from './reply-pauses.js';
 import { ShmCarrier } from './shm-carrier.js';
 import { SocketCarrier } from './socket-carrier.js';
 import { TurnQueue } from './turn-queue.js';
@@ -52,7 +53,7 @@ export interface LibqbServerOptions extends BacklogLimits {
   readonly hasSessions?: (service: string) => boolean;
   /** Fill level of the ring's send queue, in percent. */
   readonly queueUsed: () => number;
-  /** Given if the daemon has a higher scheduling priority than its clients: see FloodPauses and Backlogs. */
+  /** Given if the daemon has a higher scheduling priority than its clients: see FloodPauses, ReplyPauses and Backlogs. */
   readonly cpus?: Cpus;
   readonly type?: 'native' | 'shm' | 'socket';
 }
@@ -108,6 +109,7 @@ export class LibqbServer implements ConnectionHost {
   private readonly backlogs: Backlogs<Connection>;
   private readonly ready = new Set<Connection>();
   private readonly recent: RecentClients;
+  private readonly replies: ReplyPauses | undefined;
   /** For one pass over the ready clients. The node does not time multicasts, nor the reading of a request. */
   private readonly timeSlice = new TimeSlice(performance, () => undefined);
   private roundIsDue = false;
@@ -122,6 +124,7 @@ export class LibqbServer implements ConnectionHost {
     this.wakeups = new Wakeups(this.poller);
     this.backlogs = new Backlogs(this.wakeups.flush, options.cpus);
     this.recent = new RecentClients((connection) => this.serve(connection), options.cpus);
+    this.replies = options.cpus && new ReplyPauses(options.cpus);
     this.handshakes = new Handshakes(
       this.poller,
       (text) => this.options.log.log('warning', text),
@@ -174,6 +177,7 @@ export class LibqbServer implements ConnectionHost {
   /** Call before frames are handled, one of which may be the token. */
   serveEarly(): void {
     this.backlogs.pauseForReaders();
+    this.replies?.pauseIfWorthIt();
     this.recent.pauseForFlood();
     if (this.recent.serve()) this.updateLevel();
   }
@@ -184,6 +188,10 @@ export class LibqbServer implements ConnectionHost {
 
   queued(connection: Connection): void {
     this.backlogs.add(connection);
+  }
+
+  answered(connection: Connection): void {
+    this.replies?.note(connection);
   }
 
   fellBehind({ name, queuedBytes }: Connection): void {
@@ -248,6 +256,7 @@ export class LibqbServer implements ConnectionHost {
   }
 
   private wake(count: number): void {
+    const hasPaused = this.replies?.pauseIfWorthIt();
     this.recent.pauseForFlood();
     const { ready } = this.poller;
     for (let i = 0; i < count && !this.closed; i++) {
@@ -261,6 +270,8 @@ export class LibqbServer implements ConnectionHost {
       const gone = connection === undefined && (what & IPC_READY.HUNG_UP) !== 0;
       if (gone && this.turns.remove(socket)) this.poller.closeSocket(socket);
     }
+    // The poller would report the requests from the pause only after this turn's messages have left.
+    if (hasPaused) this.recent.serve();
     this.updateLevel();
   }
 

@@ -118,6 +118,10 @@ export class ShmCarrier implements Carrier {
     if (count > 0) this.wakeups.sendByte(this.wakeup, count);
   }
 
+  get hasUnreadEvents(): boolean {
+    return !this.eventer.isEmpty;
+  }
+
   get readMark(): number {
     return this.eventer.free();
   }

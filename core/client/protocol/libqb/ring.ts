@@ -78,6 +78,10 @@ export class RingWriter extends Ring {
     return this.size * 4 - CHUNK_ROOM_BYTES;
   }
 
+  get isEmpty(): boolean {
+    return Atomics.load(this.header, HeaderWord.READ) === this.at;
+  }
+
   /** Bytes free for the next chunk, its header included; 0 when broken. */
   free(): number {
     const reader = Atomics.load(this.header, HeaderWord.READ);
