@@ -45,9 +45,12 @@ export class TmrLibrary extends AisLibrary<TmrCallbacks, Tmr> {
 const SERVICE_HOLD = new HandleType<Tmr>('service of the timer library');
 const TIMER = new HandleType<StartedTimer>('timer');
 
-interface StartedTimer {
-  readonly running: RunningTimer;
-  readonly data: unknown;
+/** A class, for the reason in core/client/ais/handles.ts. */
+class StartedTimer {
+  constructor(
+    readonly running: RunningTimer,
+    readonly data: unknown,
+  ) {}
 }
 
 /**
@@ -87,7 +90,7 @@ export class Tmr extends AisHandle<TmrCallbacks> {
       if (!isPeriodic) this.closed(timerId);
       callback(timerId, timerData, count);
     });
-    const timerId = this.open(TIMER, { running, data: timerData }, () => this.timers.remove(running));
+    const timerId = this.open(TIMER, new StartedTimer(running, timerData), () => this.timers.remove(running));
     return { timerId, callTime };
   }
 

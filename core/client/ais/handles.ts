@@ -14,10 +14,16 @@ export class HandleType<T extends object> {
 const INDEX_BITS = 32n;
 const INDEX_MASK = (1n << INDEX_BITS) - 1n;
 
-interface Entry {
-  readonly handle: bigint;
-  readonly type: HandleType<object>;
-  readonly object: object;
+/**
+ * What a handle holds is never an object literal. Once many from one literal have lived long, V8 allocates all later ones in the old
+ * space, where they keep the objects of destroyed handles alive until a full garbage collection.
+ */
+class Entry {
+  constructor(
+    readonly handle: bigint,
+    readonly type: HandleType<object>,
+    readonly object: object,
+  ) {}
 }
 
 /** No two live handles of a database have the same index. A program in JavaScript may pass anything, which gets -1. */
@@ -46,7 +52,7 @@ export class HandleDatabase {
   create<T extends object>(type: HandleType<T>, object: T): bigint {
     const index = this.free.pop() ?? this.entries.length;
     const handle = (BigInt(1 + this.entropy.below(2 ** 32 - 1)) << INDEX_BITS) | BigInt(index);
-    this.entries[index] = { handle, type, object };
+    this.entries[index] = new Entry(handle, type, object);
     return handle;
   }
 

@@ -155,6 +155,14 @@ interface Done {
   inPlace?: boolean;
 }
 
+/** A class, for the reason in handles.ts. */
+class OpenObject {
+  constructor(
+    readonly handle: bigint,
+    readonly ended: () => void,
+  ) {}
+}
+
 /** @internal The key by which a handle says that its service is gone. It cannot collide with a member of a subclass. */
 export const IS_LOST = Symbol.for('chorale.isLost');
 
@@ -190,7 +198,7 @@ export abstract class AisHandle<C extends object> {
   readonly #calls = new Map<number, Done>();
   readonly #notices = new Map<number, (body: Uint8Array) => void>();
   /** The handles of objects opened through this handle, with their cleanup functions, by index. */
-  readonly #objects: ({ readonly handle: bigint; readonly ended: () => void } | undefined)[] = [];
+  readonly #objects: (OpenObject | undefined)[] = [];
   /** @internal */
   [LAST_CALL]: number;
   #state: 'open' | 'lost' | 'finalized' = 'open';
@@ -387,7 +395,7 @@ export abstract class AisHandle<C extends object> {
   /** Creates a handle for an object opened through this handle. `finalize` calls `ended` and then destroys it. */
   protected open<T extends object>(type: HandleType<T>, object: T, ended: () => void = () => undefined): bigint {
     const handle = this.handles.create(type, object);
-    this.#objects[indexOfHandle(handle)] = { handle, ended };
+    this.#objects[indexOfHandle(handle)] = new OpenObject(handle, ended);
     return handle;
   }
 
