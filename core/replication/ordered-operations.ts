@@ -47,9 +47,9 @@ export class OrderedOperations {
   }
 
   /** Sends an operation of the node itself, as soon as possible. */
-  originate(operation: Sent, body: Uint8Array): void {
+  originate(operation: Sent, body: readonly Uint8Array[]): void {
     this.writeHeader(operation.id, 0, 0);
-    this.mode.originate('OPERATION', concat([this.header, body]), this.guaranteeFor(operation));
+    this.mode.originate('OPERATION', concat([this.header, ...body]), this.guaranteeFor(operation));
   }
 
   execute(message: Uint8Array, sender: number, sequence: number): void {

@@ -21,6 +21,7 @@ import { SaError, type SaErrorName } from '../client/protocol/ais/error.js';
 import {
   Nothing,
   callOf,
+  partsOf,
   refuseAsyncOperation,
   requestBody,
   viewed,
@@ -456,7 +457,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** Multicasts an ordered operation on this node's own behalf, as soon as possible. No reply is sent. */
   protected command<Q>(operation: Operation<Q, unknown> & Exactly<'request', Q>, request: Q): void {
     if ((operation.kind as string) === 'direct') throw new Error(`operation ${operation.id} is direct: use sendTo`);
-    this.#ordered.originate(operation, operation.request.encode(request));
+    this.#ordered.originate(operation, partsOf(operation.request, request));
   }
 
   /**

@@ -3,7 +3,7 @@ import { CsError, CsErrorCode } from '../../base/errors.js';
 import { RequestWriter, decodeEvent, type Operation } from '../protocol/operations.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import { Events, FRAGMENT_BYTES, Requests } from '../protocol/sessions.js';
-import { Output, type OutputEntry } from '../protocol/sessions.proto.js';
+import { CallBatch, Output, type Call, type OutputEntry } from '../protocol/sessions.proto.js';
 
 export interface ChannelListener {
   entries(entries: readonly OutputEntry[]): void;
@@ -45,15 +45,18 @@ export class Channel {
     this.send(Requests.hello, {});
   }
 
-  send<Q>(operation: Operation<Q, unknown>, request: Q): void {
+  send<Q>(operation: Pick<Operation<Q, unknown>, 'id' | 'request'>, request: Q): void {
     if (this.isClosed) return;
     const message = writer.encode(operation, 0, request);
     if (this.unsent.length === 0 && this.offer(message)) return;
     this.unsent.push(message.slice());
   }
 
-  /** Sends a request that may be larger than a message of the connection. */
-  sendLarge(operation: Operation<Uint8Array, unknown>, bytes: Uint8Array): void {
+  /** Sends a batch that may be larger than a message of the connection. */
+  sendCalls(operation: Operation<Uint8Array, unknown>, calls: Call[]): void {
+    // Only a single call can exceed a fragment.
+    if (calls[0]!.body.length <= FRAGMENT_BYTES) return this.send({ id: operation.id, request: CallBatch }, { calls });
+    const bytes = CallBatch.encode({ calls });
     let at = 0;
     for (; bytes.length - at > 2 * FRAGMENT_BYTES; at += FRAGMENT_BYTES) {
       this.send(Requests.fragment, bytes.subarray(at, at + FRAGMENT_BYTES));

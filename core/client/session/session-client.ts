@@ -13,14 +13,7 @@ import {
   type CallKind,
   type SessionOperation,
 } from '../protocol/sessions.js';
-import {
-  CallBatch,
-  ChangeBatch,
-  EntryKind,
-  type Attached,
-  type NodeState,
-  type OutputEntry,
-} from '../protocol/sessions.proto.js';
+import { ChangeBatch, EntryKind, type Attached, type NodeState, type OutputEntry } from '../protocol/sessions.proto.js';
 import type { SessionBindings, SessionOptions } from './bindings.js';
 import { CallQueue } from './call-queue.js';
 import { PendingCall, type CallOptions } from './call.js';
@@ -412,7 +405,7 @@ export class SessionClient {
     while (channel.isWritable) {
       const calls = this.calls[kind].take();
       if (calls.length === 0) return;
-      channel.sendLarge(Requests[kind], CallBatch.encode({ calls }));
+      channel.sendCalls(Requests[kind], calls);
     }
   }
 

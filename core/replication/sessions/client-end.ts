@@ -1,4 +1,4 @@
-import { concat } from '../../base/bytes.js';
+import { concat, fillWith, lengthOf } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { Steps } from '../../base/turns.js';
 import type { ReadRoom } from '../../host/causal/missing-entries.js';
@@ -27,6 +27,8 @@ import type { Connection, OpenCall, Session, ReplyParts } from './part.js';
 
 const encoder = new TextEncoder();
 const events = new EventWriter();
+/** For output that is sent at once. Transports copy an event, and a new buffer for each would cause most garbage collections. */
+let scratch: Uint8Array | undefined;
 /** The estimated size of an entry without its body. */
 const ENTRY_BYTES = 8;
 
@@ -159,7 +161,7 @@ export class ClientEnd implements Connection {
 
   flush(): void {
     if (!this.isOpen) return;
-    this.encodeEntries();
+    this.encodeEntries(this.fragments.length === 0 && this.unacknowledged < OUTPUT_WINDOW_BYTES && !this.renewal);
     let sent = 0;
     while (sent < this.fragments.length && this.unacknowledged < OUTPUT_WINDOW_BYTES) {
       const { what, bytes } = this.fragments[sent++]!;
@@ -202,9 +204,10 @@ export class ClientEnd implements Connection {
     this.host.wrote(this);
   }
 
-  private encodeEntries(): void {
+  private encodeEntries(isSentNext = false): void {
     if (this.entries.length === 0) return;
-    const bytes = Output.encode({ entries: this.entries });
+    const parts = Output.parts({ entries: this.entries });
+    const bytes = parts.length === 1 ? parts[0]! : joined(parts, isSentNext);
     this.entries = [];
     this.entryBytes = 0;
     this.fragmentBytes += bytes.length;
@@ -213,6 +216,12 @@ export class ClientEnd implements Connection {
       this.fragments.push({ what, bytes: bytes.subarray(at, at + FRAGMENT_BYTES) });
     }
   }
+}
+
+function joined(parts: readonly Uint8Array[], isSentNext: boolean): Uint8Array {
+  const length = lengthOf(parts);
+  if (!isSentNext || length > FRAGMENT_BYTES) return concat(parts);
+  return fillWith((scratch ??= new Uint8Array(FRAGMENT_BYTES)).subarray(0, length), parts);
 }
 
 class PendingCall<R> implements OpenCall<R> {

@@ -60,8 +60,10 @@ export class Subscriptions {
       for (const [topic, inboxes] of this.topics) for (const inbox of inboxes) inbox.end(overflow(topic));
     };
     link.onNotice(TopicNotices.message, (message) => {
-      // A view would retain the whole event.
-      const kept = { ...message, value: message.value.slice() };
+      // A view retains the whole event, which is a copy already.
+      const { value } = message;
+      const kept =
+        value.buffer.byteLength - value.length < MESSAGE_BYTES ? message : { ...message, value: value.slice() };
       for (const inbox of this.topics.get(message.topic) ?? []) inbox.push(kept);
     });
     link.onNotice(TopicNotices.overflow, ({ topic }) => {

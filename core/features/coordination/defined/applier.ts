@@ -59,7 +59,8 @@ export class Applier {
     const { staged } = this;
     const { current } = this.host;
     const { header, agreedVersion } = current;
-    const effects = Effects.view(staged?.rest ?? concat(header.pieces));
+    const { pieces } = header;
+    const effects = Effects.view(staged?.rest ?? (pieces.length === 1 ? pieces[0]! : concat(pieces)));
     this.dropPieces();
     const { results, version, failure } = effects;
     if (version > agreedVersion || (failure && version === agreedVersion)) return false;

@@ -46,6 +46,12 @@ export class PagedTable implements Table {
     return info && new Entry(key, this.pages[this.at]!.value(this.index), info.revision, info.session);
   }
 
+  /** `get` without a copy of the value, which is valid until the table changes. */
+  view(key: string): Entry | undefined {
+    const info = this.info(key);
+    return info && Entry.view(key, this.pages[this.at]!.value(this.index), info.revision, info.session);
+  }
+
   info(key: string): EntryInfo | undefined {
     this.seek(key);
     return this.index < 0 ? undefined : (this.found ??= this.pages[this.at]!.info(this.index));

@@ -33,7 +33,7 @@ export class Entry implements Item {
     else this.stored = Buffer.from(value.buffer, value.byteOffset, length).toString('latin1');
   }
 
-  /** An entry that refers to the value, for a table that copies it at once. */
+  /** An entry that refers to the value, for a table or a reply that copies it at once. */
   static view(key: string, value: Uint8Array, revision = 0, session = ''): Entry {
     const entry = new Entry(key, NO_VALUE, revision, session);
     entry.stored = value;

@@ -85,7 +85,7 @@ export class MapReads {
   private read({ key, prefix, after }: Range): Page {
     const { state, revision } = this.host;
     if (!prefix) {
-      const entry = state.entries.get(key);
+      const entry = state.entries.view(key);
       return { items: entry === undefined ? [] : [entry], revision, more: false };
     }
     const items: Entry[] = [];
@@ -94,7 +94,7 @@ export class MapReads {
       if (!found.startsWith(key)) break;
       if (found === after) continue;
       if (bytes >= PAGE_BYTES || items.length >= PAGE_ITEMS) return { items, revision, more: true };
-      items.push(state.entries.get(found)!);
+      items.push(state.entries.view(found)!);
       bytes += sizeOf(items.at(-1)!);
     }
     return { items, revision, more: false };
