@@ -4,7 +4,10 @@ export interface Indexed {
   indexInSet: number;
 }
 
-/** An unordered set for members that come and go with each message. A `Set` would allocate a new table after every few deletions. */
+/**
+ * An unordered set for members that come and go with each message. A `Set` or `Map` would allocate a new table after every few
+ * deletions, and a long-lived one does so in the old space, where only a full garbage collection frees it.
+ */
 export class IndexedSet<T extends Indexed> {
   /** Do not add or delete during an iteration. */
   readonly members: T[] = [];

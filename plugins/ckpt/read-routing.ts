@@ -14,8 +14,8 @@ export type Writers =
 
 /** Decides whether a read may use the local replica. README.md explains why such a read sees every write that has returned. */
 export class ReadRouting {
-  /** By local client: its last call that may change something, until that is applied. */
-  private readonly unapplied = new Map<OwnerId, number>();
+  /** By local client: its last call that may change something, until that is applied. Keys stay, for the reason in `IndexedSet`. */
+  private readonly unapplied = new Map<OwnerId, number | undefined>();
   private waitingBytes = 0;
 
   constructor(private readonly barrier: ServiceRingExtensions['readBarrier'] | undefined) {}
@@ -25,7 +25,7 @@ export class ReadRouting {
   }
 
   applied({ owner, call }: ReplyTo): void {
-    if (this.unapplied.get(owner) === call) this.unapplied.delete(owner);
+    if (this.unapplied.get(owner) === call) this.unapplied.set(owner, undefined);
   }
 
   clientGone(owner: OwnerId): void {
@@ -33,12 +33,12 @@ export class ReadRouting {
   }
 
   hasUnapplied(owner: OwnerId): boolean {
-    return this.unapplied.has(owner);
+    return this.unapplied.get(owner) !== undefined;
   }
 
   route(owner: OwnerId, writers: Writers): 'now' | 'after received' | 'ordered' {
     const { barrier } = this;
-    if (writers === 'agreed' || this.unapplied.has(owner) || !barrier?.isMembershipConfirmed) return 'ordered';
+    if (writers === 'agreed' || this.hasUnapplied(owner) || !barrier?.isMembershipConfirmed) return 'ordered';
     if (!barrier.isBehind) return 'now';
     // An undelivered message may make another replica active, whose writes this node need not have received.
     return writers === 'safe' && this.waitingBytes < MAX_WAITING_BYTES ? 'after received' : 'ordered';

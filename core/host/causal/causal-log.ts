@@ -93,7 +93,7 @@ export class CausalLog {
   private readonly dependencies = new Fifo<Dependency>();
   private lastFollowed: Stamp | undefined;
   /** The service's own messages that it is still passing to its clients. */
-  private readonly unfinished = new Set<RingFrame>();
+  private unfinished = new Set<RingFrame>();
   private readonly missing: MissingEntries;
   /** The overtaken positions that belong to none of this node's logs. One may be this log's, once it knows its history. */
   private readonly unclaimed = new Map<number, LogPosition>();
@@ -227,11 +227,13 @@ export class CausalLog {
 
   /** The current message reaches the clients in later turns. Entries that follow it wait until the result is called. */
   beginMessage(): () => void {
-    const { order, unfinished } = this;
+    const { order } = this;
     const message = { ring: order.rings, frame: order.position.highDelivered };
-    unfinished.add(message);
+    // A new Set has its table in the new space: see `IndexedSet`.
+    if (this.unfinished.size === 0) this.unfinished = new Set();
+    this.unfinished.add(message);
     return () => {
-      unfinished.delete(message);
+      this.unfinished.delete(message);
       order.waits.wake();
     };
   }

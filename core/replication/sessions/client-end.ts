@@ -68,11 +68,14 @@ export class ClientEnd implements Connection {
   /** `DurableMode.multicasts` after its last broadcast. */
   lastBroadcast = 0;
   isOpen = true;
+  /** It is in these queues of `ClientEnds`. */
+  isUnflushed = false;
+  isReady = false;
   /** The client has asked to attach a session. */
   hasAttached = false;
   /** The number of the last call that renews a lease. */
   renewalCall: number | undefined;
-  private readonly calls = new Map<number, PendingCall<unknown>>();
+  private calls = new Map<number, PendingCall<unknown>>();
   private readonly requestFragments: Uint8Array[] = [];
   private entries: OutputEntry[] = [];
   private entryBytes = 0;
@@ -137,7 +140,8 @@ export class ClientEnd implements Connection {
   }
 
   callResult(number: number, { error, body }: Result): void {
-    this.calls.delete(number);
+    // A new Map has its table in the new space: see `IndexedSet`.
+    if (this.calls.delete(number) && this.calls.size === 0) this.calls = new Map();
     const entry = { kind: EntryKind.CALL_RESULT, id: number, error, body };
     // A renewal must not pass the report that has ended its lease.
     if (number !== this.renewalCall || this.client.tunnel === undefined || this.isUrgent) return this.write(entry);

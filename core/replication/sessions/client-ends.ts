@@ -1,4 +1,5 @@
 import { CsError } from '../../base/errors.js';
+import { Fifo } from '../../base/fifo.js';
 import type { Logger } from '../../base/logger.js';
 import type { Steps, TurnTask, Turns } from '../../base/turns.js';
 import type { ReadRoom } from '../../host/causal/missing-entries.js';
@@ -15,16 +16,38 @@ const MAX_CLIENT_BYTES = 64 * 1024 * 1024;
 /** The estimated memory of a waiting call without its body. */
 export const CALL_BYTES = 128;
 
+/** A queue that has each end at most once. It is no `Set`, for the reason in `IndexedSet`. */
+class EndQueue {
+  private readonly ends = new Fifo<ClientEnd>();
+
+  constructor(private readonly flag: 'isUnflushed' | 'isReady') {}
+
+  get size(): number {
+    return this.ends.length;
+  }
+
+  add(end: ClientEnd): void {
+    if (!end[this.flag]) this.ends.push(end);
+    end[this.flag] = true;
+  }
+
+  take(): ClientEnd {
+    const end = this.ends.shift()!;
+    end[this.flag] = false;
+    return end;
+  }
+}
+
 /** The connections of this node's clients. */
 export class ClientEnds {
   readonly byOwner = new Map<OwnerId, ClientEnd>();
   /** Reads and queries wait, because the state has diverged. */
   isPaused = false;
-  private readonly unflushed = new Set<ClientEnd>();
+  private readonly unflushed = new EndQueue('isUnflushed');
   /** The nesting of `batched`. */
   private depth = 0;
   /** The ends with waiting calls, which take turns. */
-  private readonly ready = new Set<ClientEnd>();
+  private readonly ready = new EndQueue('isReady');
   private readonly answering: TurnTask;
   private awaitedRoom: ReadRoom | undefined;
 
@@ -62,10 +85,7 @@ export class ClientEnds {
       this.depth--;
     }
     if (this.depth > 0) return;
-    for (const end of this.unflushed) {
-      this.unflushed.delete(end);
-      this.flush(end);
-    }
+    while (this.unflushed.size > 0) this.flush(this.unflushed.take());
   }
 
   /** The same steps, with one event for each client and turn. */
@@ -137,8 +157,8 @@ export class ClientEnds {
 
   private answerInRotation(): void {
     const { ready } = this;
-    for (const end of ready) {
-      ready.delete(end);
+    while (ready.size > 0) {
+      const end = ready.take();
       let isOver = false;
       while (!isOver && this.canAnswer(end)) {
         this.answerNext(end);
