@@ -259,7 +259,8 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
   if (key === 'digestPercent') return below(5);
   if (work.kind === 'first pings') return { of: 'ratio', atMost: 2 };
   if (work.kind === 'request and reply') return { of: 'ratio', atMost: 1 };
-  if (work.kind === 'C call') return { of: 'ratio', atLeast: work.callers === 1 ? 1.2 : 2 };
+  if (work.kind === 'C call')
+    return { of: 'ratio', atLeast: work.callers === 1 ? 1.2 : work.call === 'event' ? 2.5 : 2 };
   if (work.kind === 'call') {
     if (key === 'requests' || key === 'ringMessages') return below(MIN_COSTS[work.call][key] + 0.5);
     if (better === 'less' || !isRing(ring, SERVICE_RINGS[0])) return undefined;

@@ -15,7 +15,7 @@ const INDEX_BITS = 32n;
 const INDEX_MASK = (1n << INDEX_BITS) - 1n;
 
 /**
- * What a handle holds is never an object literal. Once many from one literal have lived long, V8 allocates all later ones in the old
+ * A handle's records should not be object literals. Once many from one literal have lived long, V8 allocates all later ones in the old
  * space, where they keep the objects of destroyed handles alive until a full garbage collection.
  */
 class Entry {

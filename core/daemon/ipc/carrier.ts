@@ -30,7 +30,7 @@ export interface Carrier extends EventBuffer {
   readonly waiting: number;
   /** The number of unread requests, if known; Infinity if they are enough for a token visit. */
   readonly unread?: number;
-  /** Missing if it is unknown. */
+  /** The client has yet to read an event. Only shared memory shows that. */
   readonly hasUnreadEvents?: boolean;
   /** The requests that the poller reported are not read now, and it will not report them again. Missing if `more` stays true anyway. */
   postpone?(): void;

@@ -28,7 +28,7 @@ export interface ConnectionHost {
   readonly requestsAtOnce: number;
   /** The connection has queued messages: schedule a `flush`. */
   queued(connection: Connection): void;
-  /** The client has got the first event since its last request, and not at once. */
+  /** The client has got its first event since its last request, outside the handling of a request. That is usually a reply from the ring. */
   answered(connection: Connection): void;
   /** The client lags behind its group, or holds it. */
   fellBehind(connection: Connection): void;

@@ -5,52 +5,63 @@ const STEP_MS = 0.04;
 const MAX_STEPS = 10;
 /** For one program that waits, a pause delays the others by as much as it saves. */
 const MIN_WAITING = 2;
-/** The most pauses that are left out after one in which no client has read its reply. */
+/** The most replies of a caller for which the daemon does not pause, after that caller has outlasted pauses. */
 const MAX_SKIPS = 1024;
 
 export interface Caller {
   readonly hasUnreadEvents: boolean;
 }
 
+/** What the pauses have shown of one caller. */
+class Promptness {
+  isListed = false;
+  skips = 0;
+  toSkip = 0;
+
+  constructor(readonly caller: Caller) {}
+}
+
 /**
- * The ring answers several programs at once, but a real-time daemon preempts all others for the first one's next request. When CPUs
- * are scarce, every rotation then carries one or two calls. So the daemon pauses until those programs have read their replies, and
- * their next calls share a rotation.
+ * The ring answers several programs at once. The first one's next request wakes a real-time daemon, which takes the CPU from the other
+ * programs. When CPUs are scarce, every rotation then carries only one or two calls. So the daemon pauses until those programs have read
+ * their events, and their next calls share a rotation.
+ *
+ * A program that makes asynchronous calls need not be waiting for their replies. The invariant: the daemon pauses ever more rarely for
+ * a caller that outlasts more than a third of its pauses.
  */
 export class ReplyPauses {
-  private readonly answered: Caller[] = [];
-  private toSkip = 0;
-  private skips = 0;
+  private readonly callers = new WeakMap<Caller, Promptness>();
+  private readonly answered: Promptness[] = [];
 
   constructor(private readonly cpus: Cpus) {}
 
-  /** The caller has got a reply that has waited for the ring. */
+  /** See `ConnectionHost.answered`. */
   note(caller: Caller): void {
-    this.answered.push(caller);
+    let one = this.callers.get(caller);
+    if (one === undefined) this.callers.set(caller, (one = new Promptness(caller)));
+    if (one.toSkip > 0) one.toSkip--;
+    else if (!one.isListed) {
+      one.isListed = true;
+      this.answered.push(one);
+    }
   }
 
   /** Call before reading requests. Returns whether it has paused. */
   pauseIfWorthIt(): boolean {
     const { answered, cpus } = this;
-    if (answered.length === 0) return false;
-    const before = answered.length < MIN_WAITING ? 0 : this.waiting;
-    const pauses = before >= MIN_WAITING && this.toSkip-- <= 0 && cpus.areAllBusy();
-    if (pauses) {
-      let waiting = before;
-      for (let step = 0; step < MAX_STEPS && waiting > 0; step++) {
-        cpus.yieldFor(STEP_MS);
-        waiting = this.waiting;
-      }
-      // A program that makes asynchronous calls need not be waiting for their replies.
-      this.toSkip = this.skips = waiting < before ? this.skips >> 1 : Math.min(2 * this.skips + 1, MAX_SKIPS);
+    const pauses = answered.length >= MIN_WAITING && this.waiting >= MIN_WAITING && cpus.areAllBusy();
+    for (let step = 0; pauses && step < MAX_STEPS && this.waiting > 0; step++) cpus.yieldFor(STEP_MS);
+    for (let one; (one = answered.pop()) !== undefined;) {
+      one.isListed = false;
+      if (!pauses) continue;
+      one.toSkip = one.skips = one.caller.hasUnreadEvents ? Math.min(4 * one.skips + 3, MAX_SKIPS) : one.skips >> 1;
     }
-    answered.length = 0;
     return pauses;
   }
 
   private get waiting(): number {
     let count = 0;
-    for (const { hasUnreadEvents } of this.answered) if (hasUnreadEvents) count++;
+    for (const { caller } of this.answered) if (caller.hasUnreadEvents) count++;
     return count;
   }
 }

@@ -143,7 +143,7 @@ export class BlockFile {
     if (reason !== 'closed') this.stopped(reason, text);
   }
 
-  /** Writes all pending blocks synchronously, for use at process exit, unless the disk hangs. */
+  /** Writes all pending blocks synchronously, for use at process exit, unless the disk is known to hang. */
   close(): void {
     this.flush();
     this.stop('closed', '');

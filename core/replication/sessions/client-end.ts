@@ -165,7 +165,7 @@ export class ClientEnd implements Connection {
 
   flush(): void {
     if (!this.isOpen) return;
-    this.encodeEntries(this.fragments.length === 0 && this.unacknowledged < OUTPUT_WINDOW_BYTES && !this.renewal);
+    if (this.entries.length > 0) this.sendOrQueue(this.takeEntries());
     let sent = 0;
     while (sent < this.fragments.length && this.unacknowledged < OUTPUT_WINDOW_BYTES) {
       const { what, bytes } = this.fragments[sent++]!;
@@ -204,28 +204,35 @@ export class ClientEnd implements Connection {
     if (!this.isOpen) return;
     this.entries.push(entry);
     this.entryBytes += entry.body.length + ENTRY_BYTES;
-    if (this.entryBytes >= FRAGMENT_BYTES) this.encodeEntries();
+    if (this.entryBytes >= FRAGMENT_BYTES) this.queue(this.takeEntries());
     this.host.wrote(this);
   }
 
-  private encodeEntries(isSentNext = false): void {
-    if (this.entries.length === 0) return;
+  /** Returns the encoded output, whose parts may be the bodies of the entries. */
+  private takeEntries(): Uint8Array[] {
     const parts = Output.parts({ entries: this.entries });
-    const bytes = parts.length === 1 ? parts[0]! : joined(parts, isSentNext);
     this.entries = [];
     this.entryBytes = 0;
+    return parts;
+  }
+
+  private sendOrQueue(parts: readonly Uint8Array[]): void {
+    const length = lengthOf(parts);
+    const mustWait = this.fragments.length > 0 || this.unacknowledged >= OUTPUT_WINDOW_BYTES;
+    if (mustWait || parts.length === 1 || length > FRAGMENT_BYTES) return this.queue(parts);
+    this.sendRenewal();
+    scratch ??= new Uint8Array(FRAGMENT_BYTES);
+    this.send(Events.last, fillWith(scratch.subarray(0, length), parts), undefined);
+  }
+
+  private queue(parts: readonly Uint8Array[]): void {
+    const bytes = parts.length === 1 ? parts[0]! : concat(parts);
     this.fragmentBytes += bytes.length;
     for (let at = 0; at < bytes.length; at += FRAGMENT_BYTES) {
       const what = at + FRAGMENT_BYTES < bytes.length ? Events.fragment : Events.last;
       this.fragments.push({ what, bytes: bytes.subarray(at, at + FRAGMENT_BYTES) });
     }
   }
-}
-
-function joined(parts: readonly Uint8Array[], isSentNext: boolean): Uint8Array {
-  const length = lengthOf(parts);
-  if (!isSentNext || length > FRAGMENT_BYTES) return concat(parts);
-  return fillWith((scratch ??= new Uint8Array(FRAGMENT_BYTES)).subarray(0, length), parts);
 }
 
 class PendingCall<R> implements OpenCall<R> {

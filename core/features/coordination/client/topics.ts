@@ -60,7 +60,7 @@ export class Subscriptions {
       for (const [topic, inboxes] of this.topics) for (const inbox of inboxes) inbox.end(overflow(topic));
     };
     link.onNotice(TopicNotices.message, (message) => {
-      // A view retains the whole event, which is a copy already.
+      // The value is copied only if its view would retain much more of the event.
       const { value } = message;
       const kept =
         value.buffer.byteLength - value.length < MESSAGE_BYTES ? message : { ...message, value: value.slice() };

@@ -46,7 +46,7 @@ export class PagedTable implements Table {
     return info && new Entry(key, this.pages[this.at]!.value(this.index), info.revision, info.session);
   }
 
-  /** `get` without a copy of the value, which is valid until the table changes. */
+  /** Unlike `get`, it does not copy the value, so the result is valid only until the table changes. */
   view(key: string): Entry | undefined {
     const info = this.info(key);
     return info && Entry.view(key, this.pages[this.at]!.value(this.index), info.revision, info.session);

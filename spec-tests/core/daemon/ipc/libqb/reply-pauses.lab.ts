@@ -96,4 +96,16 @@ describe("a real-time daemon's pauses for programs that it has answered", () => 
     expect(pauses).to.have.length.within(1, 7);
     expect(Math.max(...pauses)).to.be.below(0.5);
   });
+
+  it('go on for the programs that wait, and soon leave out one that does not', async () => {
+    const pauses: number[] = [];
+    for (let i = 0; i < 100; i++) {
+      await round();
+      [pausedMs, runnable] = [0, programs.slice(1)];
+      fixture.server.serveEarly();
+      pauses.push(pausedMs);
+    }
+    expect(Math.min(...pauses)).to.be.above(0);
+    expect(pauses.filter((ms) => ms > 0.2)).to.have.length.within(1, 4);
+  });
 });
