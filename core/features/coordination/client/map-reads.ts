@@ -1,17 +1,31 @@
 import { ClusterError } from '../../../client/protocol/cluster-error.js';
-import { exists, MapOperations } from '../protocol/map.js';
+import { exists, MapOperations, quoted } from '../protocol/map.js';
 import type { Item, Page, Poll, Range } from '../protocol/map.proto.js';
 import type { SessionClient } from '../../../client/session/session-client.js';
 import type { WaitOptions } from './options.js';
 import { untilStopped } from './until-stopped.js';
 import { NO_POSITION, WatchOrder } from './watch-order.js';
 
-/** The keys of a range at one revision, in order. They are read in pages, and the changes made meanwhile are applied to them. */
-export async function readRange(
-  link: SessionClient,
-  range: Range,
-  options: WaitOptions & { readonly stale?: boolean | undefined },
-): Promise<Omit<Page, 'more'>> {
+type ReadOptions = WaitOptions & { readonly stale?: boolean | undefined };
+
+/** A program that is always slower than the writers must not read for ever. */
+const MAX_ATTEMPTS = 3;
+
+/** The keys of a range at one revision, in order. It begins again if the history no longer reaches back to its first page. */
+export async function readRange(link: SessionClient, range: Range, options: ReadOptions): Promise<Omit<Page, 'more'>> {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    try {
+      return await readPages(link, range, options);
+    } catch (thrown) {
+      if ((thrown as ClusterError | undefined)?.code !== 'COMPACTED') throw thrown;
+    }
+  }
+  const text = `the map has changed faster than this program could read the keys with the prefix ${quoted(range.key)}`;
+  throw new ClusterError('COMPACTED', `${text}: use a longer prefix, or try again later`);
+}
+
+/** The changes that are made between the pages are applied to them. */
+async function readPages(link: SessionClient, range: Range, options: ReadOptions): Promise<Omit<Page, 'more'>> {
   let page = await (options.stale === true
     ? readStale(link, range, options)
     : link.call(MapOperations.read, range, options));

@@ -1,8 +1,9 @@
 import { expect } from 'chai';
-import type { MapEntry } from '../../../../core/features/coordination/client/index.js';
+import { connect, type MapEntry } from '../../../../core/features/coordination/client/index.js';
 import { Action } from '../../../../core/features/coordination/protocol/map.proto.js';
 import { encodeValue } from '../../../../core/features/coordination/protocol/values.js';
 import { Entry } from '../../../../core/features/coordination/engine/map/entry.js';
+import { MAX_HISTORY_BYTES } from '../../../../core/features/coordination/engine/map/history.js';
 import { SortedKeys } from '../../../../core/features/coordination/engine/map/sorted-keys.js';
 import { MapState } from '../../../../core/features/coordination/engine/map/state.js';
 import { checkTransaction } from '../../../../core/features/coordination/engine/map/transaction.js';
@@ -83,6 +84,34 @@ describe('the map', () => {
     }
     isListing = false;
     await writing;
+  });
+
+  scenario('lists again if the history has moved on while the program was stopped', async ({ cluster, two: other }) => {
+    const keys = ['big/a', 'big/b', 'big/c'];
+    for (const key of keys) await other.map.set(key, new Uint8Array(200_000));
+    const program = cluster.program(1);
+    const { promise: stopped, resolve: stop } = Promise.withResolvers<void>();
+    const { promise: continued, resolve: proceed } = Promise.withResolvers<void>();
+    const stoppingAtFirstPage: typeof program.connect = async (service) => {
+      const connection = await program.connect(service);
+      const onEvent = connection.onEvent.bind(connection);
+      let isStopped = false;
+      connection.onEvent = (take) =>
+        onEvent((event) => {
+          if (!(isStopped ||= event.length > 100_000)) return take(event);
+          stop();
+          void continued.then(() => take(event));
+        });
+      return connection;
+    };
+    const listing = (await connect({ ...program, connect: stoppingAtFirstPage })).map.list('big/');
+    await stopped;
+    const { revision } = await other.map.set('big/a', 1);
+    for (let bytes = 0; bytes <= MAX_HISTORY_BYTES; bytes += MIB) await other.map.set('other', new Uint8Array(MIB));
+    proceed();
+    const listed = await listing;
+    expect(listed.map(({ key }) => key)).to.deep.equal(keys);
+    expect(listed[0]).to.deep.equal({ key: 'big/a', value: 1, revision });
   });
 
   scenario('deletes a key after its time, unless it is set again', async ({ sleep, one: { map }, two: other }) => {
