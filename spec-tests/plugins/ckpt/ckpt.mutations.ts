@@ -8,7 +8,7 @@ export const mutations: readonly Mutation[] = [
     property: 'ckpt: the calls of one client',
     seed: 1,
     file: 'plugins/ckpt/read-routing.ts',
-    find: ' || this.unapplied.has(owner)',
+    find: ' || this.hasUnapplied(owner)',
     replace: '',
   },
   {

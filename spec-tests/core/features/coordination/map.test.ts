@@ -90,8 +90,8 @@ describe('the map', () => {
     const keys = ['big/a', 'big/b', 'big/c'];
     for (const key of keys) await other.map.set(key, new Uint8Array(200_000));
     const program = cluster.program(1);
-    const { promise: stopped, resolve: stop } = Promise.withResolvers<void>();
-    const { promise: continued, resolve: proceed } = Promise.withResolvers<void>();
+    const { promise: stopped, resolve: stop } = Promise.withResolvers<true>();
+    const { promise: continued, resolve: proceed } = Promise.withResolvers<true>();
     const stoppingAtFirstPage: typeof program.connect = async (service) => {
       const connection = await program.connect(service);
       const onEvent = connection.onEvent.bind(connection);
@@ -99,7 +99,7 @@ describe('the map', () => {
       connection.onEvent = (take) =>
         onEvent((event) => {
           if (!(isStopped ||= event.length > 100_000)) return take(event);
-          stop();
+          stop(true);
           void continued.then(() => take(event));
         });
       return connection;
@@ -108,7 +108,7 @@ describe('the map', () => {
     await stopped;
     const { revision } = await other.map.set('big/a', 1);
     for (let bytes = 0; bytes <= MAX_HISTORY_BYTES; bytes += MIB) await other.map.set('other', new Uint8Array(MIB));
-    proceed();
+    proceed(true);
     const listed = await listing;
     expect(listed.map(({ key }) => key)).to.deep.equal(keys);
     expect(listed[0]).to.deep.equal({ key: 'big/a', value: 1, revision });
