@@ -23,7 +23,10 @@ describe('the C client of chorale/ipc', () => {
     const source = join(import.meta.dirname, 'client.c');
     execFileSync('cc', ['-Wall', '-Wextra', '-Werror', source, '-lqb', '-o', join(directory, 'client')]);
     server = spawn(process.execPath, [SERVER, join(directory, 's')], { stdio: ['ignore', 'pipe', 'inherit'] });
-    await once(server.stdout!, 'data');
+    // A server that cannot start ends its output instead.
+    await once(server.stdout!, 'readable');
+    expect(server.stdout!.read(), "the server's first line").to.not.equal(null);
+    server.stdout!.resume();
   });
   after(async () => {
     if (server?.kill()) await once(server, 'close');

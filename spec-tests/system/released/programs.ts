@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Project } from '../install/project.js';
 import { execFileSync } from '../../support/commands.js';
@@ -36,11 +36,14 @@ export class ReleasedPrograms extends Project {
     await this.output('chorale', 'proto', ...protos.filter((file) => !existsSync(`${file}.ts`)));
     this.write('tsconfig.json', JSON.stringify({ compilerOptions: COMPILER_OPTIONS }));
     await this.output('tsc');
+    // The examples are compiled in place, but a test may start its program from the release's build.
+    for (const { commit } of SUPPORTED_RELEASES) symlinkSync('.', join(this.folder, commit, 'dist'));
   }
 
   private filesOf(commit: string, name: RegExp): string[] {
-    const files = readdirSync(join(this.folder, commit), { recursive: true, encoding: 'utf8' });
-    return files.filter((file) => name.test(file)).map((file) => join(this.folder, commit, file));
+    const examples = join(this.folder, commit, 'examples');
+    const files = readdirSync(examples, { recursive: true, encoding: 'utf8' });
+    return files.filter((file) => name.test(file)).map((file) => join(examples, file));
   }
 
   /** Runs the examples' own tests, on simulated clusters. */
