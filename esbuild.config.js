@@ -59,7 +59,10 @@ const XML_PARSER = /\/xml\.js$/;
 
 /** The SDK, and small libraries. A daemon loads the others at its start, or never. */
 const BUNDLED_PACKAGES = /^(chorale|commander|protobufjs|long|saxes|xmlchars)(\/|$)/;
-/** A declaration of which a second copy would differ: an error class, a symbol, a variable or a singleton. */
+/**
+ * A declaration of which a second copy would differ: an error class, a symbol, a variable or a singleton. Each start loads its file,
+ * and all that the file imports, one by one. So such a declaration belongs in a file with few imports.
+ */
 const HAS_IDENTITY =
   /^(export )?(class \w+ extends \w*Error\b|const \w+ = Symbol\(|let )|^export const \w+ = new (?!Map|Set|Text|Uint8)/m;
 const REQUIRE =

@@ -16,7 +16,7 @@ import { UdpBindError } from '../totem/net/bind.js';
 import { loadNative } from '../platform/native.js';
 import type { EmbeddedSettings, FromNode, StartFailure, ToNode } from '../client/protocol/embedded.js';
 import { claimStateDirectory } from '../daemon/state/claim.js';
-import { StateDirectoryInUse } from '../daemon/state/lock.js';
+import { StateDirectoryInUse } from '../daemon/state/errors.js';
 import { claimantOf } from '../daemon/claimant.js';
 import { createDaemonNode, type Daemon } from './compose.js';
 import { embeddedNode } from './embedded.js';

@@ -19,7 +19,7 @@ import {
   throwTokenFaults,
 } from '../monitoring/http/access-tokens.js';
 import { checkHttpFiles } from '../monitoring/http/secrets.js';
-import { StateDirectoryInUse } from '../state/lock.js';
+import { StateDirectoryInUse } from '../state/errors.js';
 import { ForeignState } from '../state/ownership.js';
 import type { Role } from '../parts/role.js';
 import { DaemonExit } from './exit-codes.js';

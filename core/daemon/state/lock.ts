@@ -5,20 +5,13 @@ import { messageOf } from '../../base/errors.js';
 import { checkMounted } from '../../platform/file-disk.js';
 import { open, stat, type OpenFile } from '../../platform/file-system.js';
 import { loadNative, optionalNative } from '../../platform/native.js';
+import { StateDirectoryInUse } from './errors.js';
 import { SocketLock } from './socket-lock.js';
 
 const { O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_RDWR } = constants;
 /** A probe holds a lock for a moment, and so does a process that is exiting. */
 const ATTEMPTS = 5;
 const RETRY_MS = 50;
-
-export class StateDirectoryInUse extends Error {
-  override readonly name = 'StateDirectoryInUse';
-
-  constructor(directory: string) {
-    super(`another node or command uses ${directory}`);
-  }
-}
 
 /** A lock file in which flock(2) holds, also between containers and between the threads of one process. */
 class LockFile {

@@ -2,6 +2,7 @@ import { closeSync, createReadStream, fstatSync, openSync, readSync, type Stats 
 import { stat } from 'node:fs/promises';
 import { getBOMEncoding } from '../../base/text-encoding.js';
 import { configBytes, isComment, linesOf } from './decode.js';
+import { TooLargeError } from './errors.js';
 
 /** @internal The configuration of the largest cluster is about 60 KB. */
 export const MAX_FILE_BYTES = 4 * 1024 * 1024;
@@ -78,9 +79,6 @@ function kindOf(found: Stats): string {
   if (found.isFIFO()) return 'a pipe';
   return found.isSocket() ? 'a socket' : 'a device';
 }
-
-/** @internal An input exceeds its limit. */
-export class TooLargeError extends Error {}
 
 /** @param size undefined for a stream that exceeded the limit */
 export function tooLarge(size: number | undefined, maxBytes: number): TooLargeError {

@@ -28,7 +28,7 @@ import type { Connection, OpenCall, Session, ReplyParts } from './part.js';
 const encoder = new TextEncoder();
 const events = new EventWriter();
 /** For output that is sent at once. Transports copy an event, and a new buffer for each would cause most garbage collections. */
-let scratch: Uint8Array | undefined;
+const scratch = new Uint8Array(FRAGMENT_BYTES);
 /** The estimated size of an entry without its body. */
 const ENTRY_BYTES = 8;
 
@@ -221,7 +221,6 @@ export class ClientEnd implements Connection {
     const mustWait = this.fragments.length > 0 || this.unacknowledged >= OUTPUT_WINDOW_BYTES;
     if (mustWait || parts.length === 1 || length > FRAGMENT_BYTES) return this.queue(parts);
     this.sendRenewal();
-    scratch ??= new Uint8Array(FRAGMENT_BYTES);
     this.send(Events.last, fillWith(scratch.subarray(0, length), parts), undefined);
   }
 

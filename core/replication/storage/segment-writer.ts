@@ -17,7 +17,7 @@ import type { Steps } from './steps.js';
 /** A segment is extended by as many zeros as it has bytes, within these limits. */
 const MIN_EXTENSION_BYTES = 2048;
 const MAX_EXTENSION_BYTES = 256 * 1024;
-let zeros: Uint8Array | undefined;
+const ZEROS = new Uint8Array(MAX_EXTENSION_BYTES);
 
 /** Encoded records for one block. */
 export interface Body {
@@ -86,7 +86,7 @@ export class SegmentWriter {
       // Overwriting zeros changes no metadata, so that later syncs need not wait for the file system's journal.
       const wanted = Math.min(Math.max(this.end, MIN_EXTENSION_BYTES), MAX_EXTENSION_BYTES);
       const extension = 4 * length > MAX_EXTENSION_BYTES ? 0 : wanted;
-      parts.push((zeros ??= new Uint8Array(MAX_EXTENSION_BYTES)).subarray(0, extension));
+      parts.push(ZEROS.subarray(0, extension));
       this.allocated = this.end + extension;
     }
     const name = (this.lastName ??= segmentName(segment));

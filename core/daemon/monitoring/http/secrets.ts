@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { attempt, messageOf } from '../../../base/errors.js';
-import { MAX_FILE_BYTES, TooLargeError, readFileUpTo } from '../../../platform/text/read-file.js';
+import { TooLargeError } from '../../../platform/text/errors.js';
+import { MAX_FILE_BYTES, readFileUpTo } from '../../../platform/text/read-file.js';
 import { decodeText } from '../../../base/text-encoding.js';
 import type { HttpConfig, HttpTlsConfig } from '../../config/model.js';
 

@@ -1,7 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { plainJson } from '../../../base/plain-json.js';
-import { TooLargeError, readUpTo } from '../../../platform/text/read-file.js';
+import { TooLargeError } from '../../../platform/text/errors.js';
+import { readUpTo } from '../../../platform/text/read-file.js';
 import type { MapEntry, Value } from '../client/index.js';
 import { MAX_VALUE_BYTES } from '../protocol/values.js';
 import type { CommandContext, CommandFamily, CommandIo } from '../../../client/command/command-io.js';

@@ -17,7 +17,8 @@ import { runValidator } from '../../../daemon/config/validation/validator-proces
 import { namedFile } from '../../../platform/named-file.js';
 import { runningCorosync } from '../../../platform/running-corosync.js';
 import { socketPath } from '../../../client/protocol/socket-path.js';
-import { StateDirectoryInUse, StateLock, isLocked, unlessMissing } from '../../../daemon/state/lock.js';
+import { StateDirectoryInUse } from '../../../daemon/state/errors.js';
+import { StateLock, isLocked, unlessMissing } from '../../../daemon/state/lock.js';
 import { REPLACED, nodeIdOf } from '../../../daemon/state/owner.js';
 import { inspectLog } from '../../../daemon/state/stored-log.js';
 import { disableAndStopNode, enableAndStartNode } from '../../../client/command/systemd/node-unit.js';

@@ -4,7 +4,8 @@ import { printable } from '../../../base/printable.js';
 import { ControlClient } from '../../../client/control-client.js';
 import { MAX_MANAGED_BYTES } from '../../../daemon/config/managed.js';
 import { namedFile, readStream } from '../../../platform/named-file.js';
-import { TooLargeError, readUpTo } from '../../../platform/text/read-file.js';
+import { TooLargeError } from '../../../platform/text/errors.js';
+import { readUpTo } from '../../../platform/text/read-file.js';
 import { refusalOf } from '../../../client/protocol/refusals.js';
 import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
 import {

@@ -1,0 +1,2 @@
+/** @internal An input exceeds its limit. */
+export class TooLargeError extends Error {}
