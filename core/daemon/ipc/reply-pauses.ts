@@ -12,8 +12,8 @@ export interface Caller {
   readonly hasUnreadEvents: boolean;
 }
 
-/** What the pauses have shown of one caller. */
-class Promptness {
+/** The exponential backoff of the pauses for one caller. The daemon skips `toSkip` more of its replies, out of `skips`. */
+class CallerBackoff {
   isListed = false;
   skips = 0;
   toSkip = 0;
@@ -30,15 +30,15 @@ class Promptness {
  * a caller that outlasts more than a third of its pauses.
  */
 export class ReplyPauses {
-  private readonly callers = new WeakMap<Caller, Promptness>();
-  private readonly answered: Promptness[] = [];
+  private readonly callers = new WeakMap<Caller, CallerBackoff>();
+  private readonly answered: CallerBackoff[] = [];
 
   constructor(private readonly cpus: Cpus) {}
 
   /** See `ConnectionHost.answered`. */
   note(caller: Caller): void {
     let one = this.callers.get(caller);
-    if (one === undefined) this.callers.set(caller, (one = new Promptness(caller)));
+    if (one === undefined) this.callers.set(caller, (one = new CallerBackoff(caller)));
     if (one.toSkip > 0) one.toSkip--;
     else if (!one.isListed) {
       one.isListed = true;
